@@ -139,6 +139,10 @@ bool changes_health(const event::Event& event) {
          (line != nullptr && (line->module == "quota" || line->module == "integrity"));
 }
 
+std::vector<peers::ActiveLinkFault> list_faults(peers::Network& network) {
+  return network.faults().list();
+}
+
 }  // namespace
 
 RunningNode::RunningNode(const Options& options,
@@ -372,6 +376,7 @@ peers::Callbacks RunningNode::peer_callbacks() {
                   logging::log_warning("fault ended", {{"kind", end->kind}, {"id", end->id}});
                 }
                 emit(std::move(body));
+                report_change_soon();
               },
           .on_handshake = [this](raft::PeerHandshake peer) { replica_loop_.step(std::move(peer)); },
           .on_unknown_dialer = [this](const auto& address,
@@ -483,7 +488,10 @@ void RunningNode::report_health(const kv::StatusResponse& status, Timestamps now
                       .outliers = client_server_.activity().outliers(),
                       .largest_prefix = largest_prefix_.result(),
                       .limits = stats_.limits(status, report_.limits),
-                      .warnings = logging::recurring_warnings().list(now.mono)});
+                      .warnings = logging::recurring_warnings().list(now.mono),
+                      .faults = peers_.call(list_faults)});
+  report_.election_timeout_us = options_.replica.election_timeout.count();
+  report_.heartbeat_us = options_.replica.heartbeat_interval.count();
   report_.disk_reserve_bytes =
       static_cast<std::int64_t>(options_.replica.disk_reserve + status.delete_bytes);
   report_.version = GRAFTD_VERSION;
@@ -532,7 +540,8 @@ void RunningNode::report_change() {
                         .members = replica_.members(now.mono),
                         .links = peers_.call(&peers::Network::link_health),
                         .requests = requests_.stats().key_requests(),
-                        .largest_prefix = largest_prefix_.result()},
+                        .largest_prefix = largest_prefix_.result(),
+                        .faults = peers_.call(list_faults)},
                        report_);
   publish_report();
 }

@@ -42,6 +42,7 @@ enum class CauseCode : std::uint8_t {
   process_paused,
   cpu_starvation,
   network_partition,  // Requires evidence that both sides were running.
+  slow_link,
   lossy_link,
   failing_link,
   slow_requests,
@@ -58,6 +59,7 @@ enum class CauseCode : std::uint8_t {
   data_repaired,
   repeated_warning,
   process_stopped,   // A process ended without a clean shutdown, for an unknown reason.
+  quorum_lost,       // Too many voters are unavailable.
   peer_unreachable,  // A member cannot be reached, for an unknown reason.
   unknown,
   planned,  // A clean shutdown, rolling restart, step-down or leadership transfer.
@@ -66,7 +68,6 @@ enum class CauseCode : std::uint8_t {
   shutdown,        // The process was asked to stop and exited cleanly.
   transferred,     // The leader transferred leadership.
   process_failed,  // The process logged an exit that was not requested.
-  quorum_lost,     // Too many voters were unavailable.
   stepped_down,    // The leader could not reach a quorum, for reasons not fully known.
   deposed,         // Another member started a higher term.
 };
@@ -103,12 +104,15 @@ struct Finding {
   std::uint64_t count = 0;           // The number of log lines or samples that show the problem.
   std::int64_t worst_us = 0;         // The longest fsync, request or pause; 0 if there is none.
   bool is_exit_reason = false;       // A member logged this problem as its reason to exit.
+  bool is_injected = false;          // The cause is a fault that a member injects.
   std::string explanation;           // "node1 has a slow disk: fsync took up to 1.2 s."
   std::string consequence;           // The likely effect on the cluster and its clients.
   std::string advice;                // The operator's next step.
   std::string sample;                // One log line, or the metrics of one sample.
   std::string evidence;              // The location of `sample`, such as "node0.log:17".
 };
+
+inline constexpr const char* injected_fault_advice = "End the fault with `graftd chaos clear`.";
 
 // Sorts ongoing findings first, then by descending severity, then causes before symptoms (the order
 // of CauseCode), then by first time.

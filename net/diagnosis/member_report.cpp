@@ -22,6 +22,7 @@ constexpr auto visit_peer_fields = [](auto& peer, auto visit) {
   visit("id", peer.id);
   visit("silent_us", peer.silent_us);
   visit("rtt_us", peer.rtt_us);
+  visit("rtt_min_us", peer.rtt_min_us);
   visit("lag", peer.lag);
   visit("lag_us", peer.lag_us);
   visit("shut_down", peer.shut_down);
@@ -34,6 +35,17 @@ constexpr auto visit_peer_fields = [](auto& peer, auto visit) {
   visit("lost", peer.lost);
   visit("learner", peer.is_learner);
   visit("address", peer.address);
+};
+
+constexpr auto visit_fault_fields = [](auto& fault, auto visit) {
+  visit("peer", fault.peer);
+  visit("out", fault.is_outgoing);
+  visit("in", fault.is_incoming);
+  visit("rpc", fault.rpc);
+  visit("delay_us", fault.delay_us);
+  visit("jitter", fault.has_jitter);
+  visit("loss_percent", fault.loss_percent);
+  visit("ended", fault.has_ended);
 };
 
 constexpr auto visit_unstarted_fields = [](auto& peer, auto visit) {
@@ -79,6 +91,9 @@ void visit_state_fields(Report& report, Visitor visit) {
   visit("cluster", report.cluster);
   visit("term", report.term);
   visit("follows", report.leader);
+  visit("leaderless_us", report.leaderless_us);
+  visit("election_timeout_us", report.election_timeout_us);
+  visit("heartbeat_us", report.heartbeat_us);
   visit("address", report.address);
   visit("outside", report.is_outside);
   visit("recovering", report.is_recovering);
@@ -156,6 +171,7 @@ void visit_report_fields(Report& report, Visitor visit) {
   visit("lease_client", report.names.lease_client);
   visit("largest_prefix", report.names.largest_prefix);
   visit("peers", report.peers, &PeerMetrics::id, visit_peer_fields);
+  visit("faults", report.faults, &InjectedFault::peer, visit_fault_fields);
   visit("unstarted", report.unstarted, &UnstartedPeer::id, visit_unstarted_fields);
   visit("limits", report.limits, &LimitUse::name, visit_limit_fields);
   visit("warnings", report.warnings, &RepeatedWarning::message, visit_warning_fields);

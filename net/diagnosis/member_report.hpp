@@ -11,7 +11,7 @@
 
 // The health report: the metrics that a graftd member measures once per second. The member
 // publishes the report in `GET /v1/status` and in its `node.stat` events, and also as soon as its
-// role, leader, peers or alarms change.
+// role, leader, peers, alarms or injected faults change.
 // member_report.cpp names the JSON fields.
 
 namespace graftd::diagnosis {
@@ -60,7 +60,31 @@ struct PeerMetrics {
   bool lost = false;
   bool is_learner = false;
   std::string address{};  // For clients.
+  // The shortest round trip of the last three reports, which one late reply cannot raise.
+  std::optional<std::int64_t> rtt_min_us{};
   bool operator==(const PeerMetrics&) const = default;
+};
+
+// A fault that the member injects into its own peer messages; see peers::LinkFault.
+struct InjectedFault {
+  std::string peer;  // "*" for all peers.
+  bool is_outgoing = false;
+  bool is_incoming = false;
+  std::string rpc{};          // "append" or "vote" if it affects only those messages.
+  std::int64_t delay_us = 0;  // Including the jitter.
+  bool has_jitter = false;
+  std::int64_t loss_percent = 0;
+  bool has_ended = false;  // It ended so recently that the measurements may still show it.
+  bool operator==(const InjectedFault&) const = default;
+
+  bool affects(const std::string& id) const { return peer == "*" || peer == id; }
+
+  bool is_partition() const { return loss_percent >= 100 && rpc.empty(); }
+
+  // Returns the time that the fault adds to a request and its reply.
+  std::int64_t round_trip_us() const {
+    return is_outgoing && is_incoming ? 2 * delay_us : delay_us;
+  }
 };
 
 // The clients and key prefixes that the metrics of a report refer to, ready for display. Only
@@ -151,6 +175,12 @@ struct MemberReport {
   std::string earlier_exit{};       // How one before it ended, if that differs.
   bool was_exit_clean = false;
 
+  // The previous release reports none of these.
+  std::optional<std::int64_t> leaderless_us{};  // How long the member has run without a leader.
+  std::int64_t election_timeout_us = 1'000'000;
+  std::int64_t heartbeat_us = 100'000;
+  std::vector<InjectedFault> faults{};
+
   // See IntegrityStatus. An age is nullopt if that has not happened.
   std::string condition{};  // Empty if the member is intact.
   std::optional<std::int64_t> agreed_age_us{};
@@ -213,10 +243,10 @@ struct MemberReport {
   std::vector<LimitUse> limits{};  // Only those that were nearly reached or are running out.
   std::vector<RepeatedWarning> warnings{};
   ReportedNames names{};
-  // When the report was made, on the clock of the observer, and how long a log shipper collects
-  // reports before it delivers them. The observer sets both; they are not encoded.
+  // When the report was made, on the clock of the observer, and whether a log shipper delivered it.
+  // The observer sets both; they are not encoded.
   std::int64_t observed_us = 0;
-  std::int64_t batch_interval_us = 0;
+  bool is_shipped = false;
   bool operator==(const MemberReport&) const = default;
 
   // Returns the time of the report on the members' median clock.

@@ -53,16 +53,24 @@ void extend_finding(Finding& known, Finding match) {
   known = std::move(match);
 }
 
-// Withdraws the latest episode of `known` if `pause` explains why the member was unreachable.
-void withdraw_if_paused(Finding& known, const Finding& pause) {
-  if (known.cause != CauseCode::peer_unreachable || known.members != pause.members ||
-      known.episodes.empty()) {
-    return;
+// Returns true if `match` shows what the latest episode of `known` really was. A pause is reported
+// only once it has ended, and a long delay is silence until the first probe returns.
+bool reinterprets(const Finding& match, const Finding& known) {
+  if (known.episodes.empty() || known.is_injected ||
+      std::ranges::find_first_of(known.members, match.members) == known.members.end()) {
+    return false;
   }
-  if (std::abs(known.episodes.back().from_us - pause.first_us) < threshold::report_age_us) {
-    known.episodes.pop_back();
-    known.last_us = known.episodes.empty() ? 0 : known.episodes.back().to_us;
+  const Episode& episode = known.episodes.back();
+  if (known.cause == CauseCode::peer_unreachable && match.cause == CauseCode::process_paused) {
+    return std::abs(episode.from_us - match.first_us) < threshold::report_age_us;
   }
+  return known.cause == CauseCode::network_partition && match.cause == CauseCode::slow_link &&
+         !match.is_injected && match.first_us - episode.from_us < 2 * match.worst_us;
+}
+
+void withdraw_latest_episode(Finding& known) {
+  known.episodes.pop_back();
+  known.last_us = known.episodes.empty() ? 0 : known.episodes.back().to_us;
 }
 
 }  // namespace
@@ -149,8 +157,8 @@ void Monitor::merge_matches(std::vector<TrackedFinding>& tracked, std::vector<Ru
   for (TrackedFinding& entry : tracked) {
     entry.latest.ongoing = false;
     for (const RuleMatch& match : matches) {
-      if (match.finding.cause == CauseCode::process_paused) {
-        withdraw_if_paused(entry.latest, match.finding);
+      if (reinterprets(match.finding, entry.latest)) {
+        withdraw_latest_episode(entry.latest);
       }
     }
   }

@@ -2,6 +2,7 @@
 
 #include "core/server_state.hpp"
 #include "core/time_format.hpp"
+#include "net/diagnosis/links.hpp"
 #include "net/diagnosis/text.hpp"
 
 #include <fmt/core.h>
@@ -92,22 +93,30 @@ std::int64_t silence_while_running_us(const MemberReport& receiver, const Member
 // The links on which no messages arrive, each as its sender and its receiver.
 using BrokenLinks = std::set<std::pair<std::string, std::string>>;
 
-// Returns the members that are an end of every link, or all ends if there is no such member.
+// Returns the members that are an end of the most links, such as the smaller side of a split.
 std::vector<std::string> partitioned_members(const BrokenLinks& links) {
   std::map<std::string, std::size_t> counts;
   for (const auto& [sender, receiver] : links) {
     ++counts[sender];
     ++counts[receiver];
   }
-  std::vector<std::string> all;
-  std::vector<std::string> common;
+  std::vector<std::string> members;
+  std::size_t most = 0;
   for (const auto& [name, count] : counts) {
-    all.push_back(name);
-    if (count == links.size()) {
-      common.push_back(name);
+    if (count > most) {
+      members.clear();
+      most = count;
+    }
+    if (count == most) {
+      members.push_back(name);
     }
   }
-  return common.empty() ? all : common;
+  return members;
+}
+
+bool are_one_way(const BrokenLinks& links) {
+  return std::ranges::none_of(
+      links, [&](const auto& link) { return links.contains({link.second, link.first}); });
 }
 
 // Returns a text such as "from a to b and c".
@@ -116,15 +125,84 @@ std::string describe_directions(const BrokenLinks& links) {
   for (const auto& [sender, receiver] : links) {
     receivers_by_sender[sender].insert(receiver);
   }
+  const std::vector<std::string> ends = partitioned_members(links);
+  if (ends.size() > 2 && ends.size() == receivers_by_sender.size() &&
+      links.size() == ends.size() * (ends.size() - 1)) {
+    return "among " + list_text({ends.begin(), ends.end()});
+  }
   std::map<NameSet, NameSet> senders_by_receivers;
   for (const auto& [sender, receivers] : receivers_by_sender) {
     senders_by_receivers[receivers].insert(sender);
   }
   NameSet directions;
   for (const auto& [receivers, senders] : senders_by_receivers) {
-    directions.insert(fmt::format("from {} to {}", list_text(senders), list_text(receivers)));
+    const std::string text = fmt::format("from {} to {}", list_text(senders), list_text(receivers));
+    const auto reverse = senders_by_receivers.find(senders);
+    if (senders_by_receivers.size() == 2 && senders.size() <= receivers.size() &&
+        reverse != senders_by_receivers.end() && reverse->second == receivers) {
+      return text + ", and back";
+    }
+    directions.insert(text);
   }
   return list_text(directions);
+}
+
+constexpr const char* partition_consequence =
+    "A member that cannot exchange messages with the leader serves neither writes nor linearizable "
+    "reads.";
+
+// Returns a text such as "the vote messages from a to its peers".
+std::string describe_messages(const InjectedFault& fault, const std::string& member) {
+  const std::string messages =
+      fault.rpc.empty() ? "the messages" : "the " + fault.rpc + " messages";
+  const std::string peer = fault.peer == "*" ? "its peers" : fault.peer;
+  if (fault.is_outgoing && fault.is_incoming) {
+    return fmt::format("{} between {} and {}", messages, member, peer);
+  }
+  return fault.is_outgoing ? fmt::format("{} from {} to {}", messages, member, peer)
+                           : fmt::format("{} to {} from {}", messages, member, peer);
+}
+
+// Returns a `slow-link` finding without its members, explanation and advice.
+Finding make_slow_link(std::int64_t round_trip_us, std::int64_t election_timeout_us) {
+  const bool is_critical = round_trip_us >= election_timeout_us;
+  return {
+      .cause = CauseCode::slow_link,
+      .severity = is_critical ? Severity::critical : Severity::warning,
+      .worst_us = round_trip_us,
+      .consequence =
+          is_critical
+              ? fmt::format(
+                    "A round trip exceeds the election timeout of {}, so votes arrive too late. "
+                    "Requests that need these links are slow or time out.",
+                    duration_text(election_timeout_us))
+              : "Requests that need these links are slow, and elections that need them may fail.",
+      .sample = fmt::format("rtt_us={}", round_trip_us)};
+}
+
+bool is_voter(const MemberReport& report) { return report.role != "learner" && !report.is_outside; }
+
+// Says why the writes of `members` fail, the best connected of which reaches `reached` voters.
+std::string describe_lost_quorum(const NameSet& members, std::size_t reached, std::size_t voters) {
+  const std::string names = list_text(members);
+  if (2 * reached > voters) {
+    return fmt::format(
+        "No leader is elected although {} of {} voters are connected, so writes to {} fail.",
+        reached,
+        voters,
+        names);
+  }
+  if (members.size() == 1) {
+    return fmt::format("{} has no quorum: it reaches {} of {} voters, so its writes fail.",
+                       names,
+                       reached,
+                       voters);
+  }
+  return fmt::format(
+      "{} have no quorum: each reaches at most {} of {} voters, so their writes fail.",
+      names,
+      reached,
+      voters);
 }
 
 // The members that have each value of something on which all should agree.
@@ -201,16 +279,19 @@ class RuleEvaluation {
       check_incident(*report);
       check_dispute(*report);
       check_rollback(*report);
+      for (const InjectedFault& fault : report->faults) {
+        check_injected_fault(*report, fault);
+      }
     }
+    check_injected_partitions();
     check_losses();
     check_links();
     check_unreachable();
     check_dialing();
+    check_round_trips();
+    check_quorum();
     for (const auto& [id, report] : current_) {
       check_lag(*report);
-    }
-    for (const auto& [id, report] : current_) {
-      check_round_trips(*report);
     }
     if (!current_.empty()) {
       const MemberReport& best_informed = highest([](const MemberReport& report) {
@@ -482,6 +563,75 @@ class RuleEvaluation {
     }
   }
 
+  void add_injected(Finding finding, std::int64_t magnitude = 0) {
+    finding.is_injected = true;
+    finding.advice = injected_fault_advice;
+    add(std::move(finding), magnitude);
+  }
+
+  void check_injected_fault(const MemberReport& report, const InjectedFault& fault) {
+    if (fault.has_ended || fault.is_partition()) {
+      return;
+    }
+    std::vector<std::string> members = {report.id};
+    if (fault.peer != "*") {
+      members.push_back(fault.peer);
+    }
+    const std::string messages = describe_messages(fault, report.id);
+    if (fault.round_trip_us() >= threshold::injected_round_trip_us) {
+      Finding finding = make_slow_link(fault.round_trip_us(), report.election_timeout_us);
+      finding.members = members;
+      finding.explanation = fmt::format("An injected delay holds back {} for {}{}.",
+                                        messages,
+                                        fault.has_jitter ? "up to " : "",
+                                        duration_text(fault.delay_us));
+      finding.subject = finding.explanation;
+      add_injected(std::move(finding));
+    }
+    if (fault.loss_percent > 0) {
+      const std::string explanation =
+          fmt::format("An injected loss drops {}% of {}.", fault.loss_percent, messages);
+      add_injected(
+          {.cause = CauseCode::lossy_link,
+           .severity = fault.loss_percent >= threshold::disruptive_loss_percent ? Severity::critical
+                                                                                : Severity::warning,
+           .members = members,
+           .subject = explanation,
+           .explanation = explanation,
+           .consequence =
+               "Lost messages must be sent again, which delays requests and can cause elections."});
+    }
+  }
+
+  // A split consists of faults in many members.
+  void check_injected_partitions() {
+    BrokenLinks links;
+    for (const auto& [id, report] : current_) {
+      for (const InjectedFault& fault : report->faults) {
+        for (const PeerMetrics& peer : report->peers) {
+          const bool is_cut = fault.is_partition() && !fault.has_ended && fault.affects(peer.id);
+          if (is_cut && fault.is_outgoing) {
+            links.emplace(id, peer.id);
+          }
+          if (is_cut && fault.is_incoming) {
+            links.emplace(peer.id, id);
+          }
+        }
+      }
+    }
+    if (!links.empty()) {
+      add_injected({.cause = CauseCode::network_partition,
+                    .severity = Severity::critical,
+                    .members = partitioned_members(links),
+                    .subject = "injected",
+                    .explanation = fmt::format("An injected {}partition blocks messages {}.",
+                                               are_one_way(links) ? "one-way " : "",
+                                               describe_directions(links)),
+                    .consequence = partition_consequence},
+                   std::ssize(links));
+    }
+  }
+
   // A connection that is accepted but stalls in its TLS handshake has lost the certificates, which
   // are its first large packets.
   void check_losses() {
@@ -552,6 +702,10 @@ class RuleEvaluation {
             has_invalid_certificate(from) || has_invalid_certificate(to) || is_lossy(from, to)) {
           continue;
         }
+        const InjectedEffect injected = injected_effect(*sender, *receiver);
+        if (injected.is_blocked || 2 * injected.delay_us >= silent_us) {
+          continue;
+        }
         longest_us = std::max(longest_us, silent_us);
         const PeerMetrics* backward = receiver->find_peer(from);
         if (forward->rejected || backward->rejected) {
@@ -580,10 +734,9 @@ class RuleEvaluation {
                fmt::format("A {}network partition blocks messages {}. Both sides are running.",
                            is_one_way ? "one-way " : "",
                            describe_directions(blocked)),
-           .consequence = "A member that cannot exchange messages with the leader serves neither "
-                          "writes nor linearizable reads.",
+           .consequence = partition_consequence,
            .advice = "Check firewall rules, routes and the advertised peer addresses, in both "
-                     "directions.",
+                     "directions. A delay of several seconds looks the same; `ping` shows it.",
            .sample = sample},
           std::ssize(blocked),
           longest_us);
@@ -644,8 +797,8 @@ class RuleEvaluation {
                list_text(silence.observers),
                duration_text(silence.us),
                silence.error.empty() ? "" : " Connecting fails: " + silence.error + "."),
-           .consequence = "The cluster tolerates fewer failures, and accepts writes only while a "
-                          "majority of the voters is connected.",
+           .consequence = "Writes need a quorum, which is a majority of the voters. A member that "
+                          "cannot be reached does not count toward it.",
            .advice = silence.shut_down
                          ? "Start the member again, or remove it from the cluster."
                          : "Check the member's process, its network and the end of its log.",
@@ -674,6 +827,7 @@ class RuleEvaluation {
   void check_lag(const MemberReport& leader) {
     for (const PeerMetrics& peer : leader.peers) {
       if (peer.lag_us < threshold::lag_us ||
+          has_finding(peer.id, CauseCode::slow_link, Severity::critical) ||
           has_finding(peer.id, CauseCode::slow_disk, Severity::warning) ||
           has_finding(peer.id, CauseCode::disk_full, Severity::warning)) {
         continue;
@@ -694,34 +848,114 @@ class RuleEvaluation {
     }
   }
 
-  // Reports a member all of whose links are slow, as measured from both ends. A probe that waited
-  // for a start or the end of a pause says nothing about the network.
-  void check_round_trips(const MemberReport& report) {
-    if (report.peers.size() < 2 || report.running_us < threshold::lag_us || is_starved(report.id) ||
-        has_finding(report.id, CauseCode::lossy_link, Severity::warning) ||
-        has_finding(report.id, CauseCode::replication_lag, Severity::warning)) {
+  // Returns the lasting round-trip time from `report` to `peer`, or 0 if it says nothing about the
+  // network: a probe may have waited for a start, the end of a pause or the CPU.
+  std::int64_t network_round_trip_us(const MemberReport& report, const std::string& peer) const {
+    const PeerMetrics* link = report.find_peer(peer);
+    if (link == nullptr || report.running_us < threshold::silence_us || is_starved(report.id)) {
+      return 0;
+    }
+    // Later probes would have returned together with one that was held up only once.
+    const std::int64_t latest_us = link->rtt_us.value_or(0);
+    return latest_us >= threshold::silence_us ? latest_us : link->rtt_min_us.value_or(latest_us);
+  }
+
+  // Reports the links that are slow as measured from both ends.
+  void check_round_trips() {
+    BrokenLinks links;
+    std::int64_t slowest_us = 0;
+    for (const auto& [from, a] : current_) {
+      for (const auto& [to, b] : current_) {
+        const std::int64_t rtt_us =
+            std::min(network_round_trip_us(*a, to), network_round_trip_us(*b, from));
+        const std::int64_t injected_us =
+            injected_effect(*a, *b).delay_us + injected_effect(*b, *a).delay_us;
+        if (rtt_us >= std::min(threshold::round_trip_us, round_trip_limit_us(*a)) &&
+            rtt_us > 2 * injected_us && !is_lossy(from, to)) {
+          links.emplace(from, to);
+          slowest_us = std::max(slowest_us, rtt_us);
+        }
+      }
+    }
+    if (links.empty()) {
       return;
     }
-    std::int64_t fastest_us = report.peers.front().rtt_us.value_or(0);
-    for (const PeerMetrics& peer : report.peers) {
-      const auto other = current_.find(peer.id);
-      const PeerMetrics* back =
-          other == current_.end() ? nullptr : other->second->find_peer(report.id);
-      fastest_us = std::min(
-          {fastest_us, peer.rtt_us.value_or(0), back == nullptr ? 0 : back->rtt_us.value_or(0)});
+    Finding finding =
+        make_slow_link(slowest_us, current_.at(links.begin()->first)->election_timeout_us);
+    finding.members = partitioned_members(links);
+    finding.explanation =
+        fmt::format("The network delays messages {}: a round trip takes up to {}.",
+                    describe_directions(links),
+                    duration_text(slowest_us));
+    finding.advice =
+        "Measure the latency with `ping` or `mtr`, look for a delay in `tc qdisc`, and check the "
+        "CPU load.";
+    add(std::move(finding), slowest_us);
+  }
+
+  // The finding speaks only of the voters that report, because the others may have a leader behind
+  // a firewall. A cluster is still forming until its first election, which begins term 2.
+  void check_quorum() {
+    NameSet members;
+    std::size_t reached = 0;
+    std::size_t voters = 0;
+    std::int64_t duration_us = std::numeric_limits<std::int64_t>::max();
+    for (const auto& [id, report] : current_) {
+      if (!report->leader.empty() || (is_voter(*report) && !is_election_overdue(*report))) {
+        return;
+      }
+      if (!is_voter(*report) || report->term < 2) {
+        continue;
+      }
+      NameSet known = {id};
+      NameSet connected = {id};
+      for (const PeerMetrics& peer : report->peers) {
+        if (!peer.is_learner) {
+          known.insert(peer.id);
+        }
+        if (!peer.is_learner && reaches(*report, peer)) {
+          connected.insert(peer.id);
+        }
+      }
+      members.insert(id);
+      voters = std::max(voters, known.size());
+      reached = std::max(reached, connected.size());
+      duration_us = std::min(duration_us, *report->leaderless_us);
     }
-    if (fastest_us >= threshold::round_trip_us) {
-      add({.cause = CauseCode::replication_lag,
-           .members = {report.id},
-           .explanation = fmt::format("Round trips between {} and its peers take at least {}.",
-                                      report.id,
-                                      duration_text(fastest_us)),
-           .consequence =
-               "Requests to the member are slow, and so are writes whose quorum needs it.",
-           .advice = "Check the member's network latency with `ping` or `mtr`, and its CPU load.",
-           .sample = fmt::format("rtt_us={}", fastest_us)},
-          fastest_us);
+    if (members.empty()) {
+      return;
     }
+    Finding& finding = add(
+        {.cause = CauseCode::quorum_lost,
+         .severity = Severity::critical,
+         .members = {members.begin(), members.end()},
+         .explanation = describe_lost_quorum(members, reached, voters),
+         .consequence = fmt::format(
+             "A leader needs the votes of {} of the {} voters. Without one, only local reads work.",
+             voters / 2 + 1,
+             voters),
+         .advice = "Check the network between the voters, and their disks.",
+         .sample = fmt::format("leaderless_us={}", duration_us)},
+        duration_us,
+        duration_us);
+    if (2 * std::max(members.size(), reached) <= voters) {
+      finding.advice =
+          "Start or resume the other voters. If they are running, check the network to them.";
+    } else if (has_disruptive_fault()) {
+      finding.is_injected = true;
+      finding.advice = injected_fault_advice;
+    }
+  }
+
+  bool has_disruptive_fault() const {
+    for (const auto& [from, a] : current_) {
+      for (const auto& [to, b] : current_) {
+        if (from != to && is_disrupted_by_faults(*a, *b)) {
+          return true;
+        }
+      }
+    }
+    return false;
   }
 
   // A starved member has less time to share. The lower limit keeps light clients from being blamed.
@@ -1178,14 +1412,16 @@ class RuleEvaluation {
     }
   }
 
-  // Members use a connection in both directions, which hides a wrong or blocked address.
+  // Members use a connection in both directions, which hides a wrong or blocked address. A
+  // delayed member still receives the messages of a peer that has exited.
   void check_dialing() {
     BrokenLinks links;
     std::string error;
     for (const auto& [id, report] : current_) {
       for (const PeerMetrics& peer : report->peers) {
         if (peer.error_us >= threshold::grace_us && !peer.lost &&
-            peer.silent_us < threshold::silence_us) {
+            peer.silent_us < threshold::silence_us &&
+            !has_finding(id, CauseCode::slow_link, Severity::critical)) {
           links.emplace(id, peer.id);
           error = peer.error;
         }
@@ -1214,7 +1450,15 @@ class RuleEvaluation {
 }  // namespace
 
 bool is_current(const MemberReport& report, std::int64_t now_us) {
-  return now_us - report.observed_us < threshold::report_age_us + report.batch_interval_us;
+  return now_us - report.observed_us < report_lifetime_us(report.is_shipped);
+}
+
+std::int64_t report_lifetime_us(bool is_shipped) {
+  return is_shipped ? threshold::shipped_report_age_us : threshold::report_age_us;
+}
+
+bool is_election_overdue(const MemberReport& report) {
+  return report.leaderless_us >= std::max(threshold::election_us, 3 * report.election_timeout_us);
 }
 
 bool is_running_out(const LimitUse& use) {

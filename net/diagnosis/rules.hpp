@@ -14,7 +14,8 @@
 //
 // The rules need only the latest report of each member, because each report summarizes the recent
 // past. `graftd client status` therefore reaches the same conclusions from one round of requests as
-// vizor does from the event stream. The rules never read the announcements of injected faults.
+// vizor does from the event stream. A fault that a member injects is a finding of its own,
+// which replaces only the symptoms that it is large enough to explain.
 
 namespace graftd::diagnosis {
 
@@ -23,6 +24,10 @@ namespace threshold {
 
 // A report describes the present for this long.
 inline constexpr std::int64_t report_age_us = 3'000'000;
+// A log shipper polls, backs off and collects batches, so its reports must last longer.
+inline constexpr std::int64_t shipped_report_age_us = 8'000'000;
+// An election is overdue after three election timeouts, but not before this time.
+inline constexpr std::int64_t election_us = 3'000'000;
 // A link is broken after this long without a message. Members probe each other every second.
 inline constexpr std::int64_t silence_us = 3'500'000;
 // A member that shut down cleanly may stay away for this long.
@@ -36,7 +41,12 @@ inline constexpr std::int64_t slow_fsync_count = 3;
 inline constexpr std::int64_t stalled_fsync_us = 2'500'000;
 inline constexpr std::int64_t pause_us = 2'000'000;
 inline constexpr std::int64_t lag_us = 10'000'000;
+// A link is slow from this round-trip time, or from round_trip_limit_us() if that is less.
 inline constexpr std::int64_t round_trip_us = 250'000;
+// An injected delay that adds less to a round trip does not even explain slow requests.
+inline constexpr std::int64_t injected_round_trip_us = 50'000;
+// An injected loss of this share of the messages can cause elections and failed requests.
+inline constexpr std::int64_t disruptive_loss_percent = 20;
 inline constexpr std::int64_t certificate_us = std::int64_t{30} * 86'400 * 1'000'000;
 inline constexpr std::int64_t elections = 3;
 inline constexpr std::int64_t clock_offset_us = 1'000'000;
@@ -75,6 +85,12 @@ struct RuleMatch {
 
 // Returns true if `report` is recent enough to describe its member at the observer's time `now_us`.
 bool is_current(const MemberReport& report, std::int64_t now_us);
+
+// Returns true if the member has had no leader for longer than an election takes.
+bool is_election_overdue(const MemberReport& report);
+
+// Returns how long a report describes the present.
+std::int64_t report_lifetime_us(bool is_shipped);
 
 // Returns true if the limit is nearly reached or steadily approached.
 bool is_running_out(const LimitUse& use);

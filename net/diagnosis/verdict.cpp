@@ -1,5 +1,6 @@
 #include "net/diagnosis/verdict.hpp"
 
+#include "net/diagnosis/links.hpp"
 #include "net/diagnosis/rules.hpp"
 #include "net/diagnosis/text.hpp"
 
@@ -17,6 +18,7 @@ namespace {
 // A member's last signs of life reach different receivers within this time, because it sends probes
 // and reports once per second.
 constexpr std::int64_t last_signs_us = 1'300'000;
+constexpr const char* writes_unavailable = "Writes are unavailable.";
 constexpr const char* writes_rejected = "Writes that add data are rejected.";
 
 bool is_lost(const PeerMetrics& peer, const MemberReport& by) {
@@ -28,6 +30,21 @@ std::string state_sentence(const NameSet& names, Standing standing) {
   const bool has = standing == Standing::leaderless || standing == Standing::unstarted;
   const char* verb = names.size() > 1 ? (has ? "have" : "are") : (has ? "has" : "is");
   return fmt::format("{} {} {}.", list_text(names), verb, describe(standing));
+}
+
+bool has_finding(const Verdict& verdict,
+                 const std::string& id,
+                 CauseCode cause,
+                 Severity at_least) {
+  return std::ranges::any_of(verdict.findings, [&](const Finding& finding) {
+    return finding.cause == cause && finding.severity >= at_least &&
+           std::ranges::count(finding.members, id) > 0;
+  });
+}
+
+const Finding* find_lost_quorum(const Verdict& verdict) {
+  const auto found = std::ranges::find(verdict.findings, CauseCode::quorum_lost, &Finding::cause);
+  return found == verdict.findings.end() ? nullptr : &*found;
 }
 
 // The current reports of one cluster, and what follows from them.
@@ -88,7 +105,11 @@ class Testimony {
       verdict.members[peer.id] = standing_of(peer.id, !verdict.leader.empty());
     }
     for (const auto& [id, report] : current_) {
-      verdict.members[id] = standing_of(id, !verdict.leader.empty());
+      const bool is_delayed = id != verdict.leader &&
+                              has_finding(verdict, id, CauseCode::slow_link, Severity::critical) &&
+                              !has_sound_link(id, verdict.leader);
+      verdict.members[id] =
+          is_delayed ? Standing::delayed : standing_of(id, !verdict.leader.empty());
     }
   }
 
@@ -107,12 +128,26 @@ class Testimony {
 
   const MemberReport& witness() const { return *witness_; }
 
- private:
+  bool has_sound_link(const std::string& a, const std::string& b) const {
+    return find(a) != nullptr && find(b) != nullptr &&
+           (a == b || is_link_sound(*find(a), *find(b)));
+  }
+
+  // Returns true if a voter has lost its leader so recently that an election may still succeed.
+  bool is_electing() const {
+    return std::ranges::any_of(voters(), [this](const std::string& id) {
+      const MemberReport* report = find(id);
+      return report != nullptr && report->leaderless_us && !is_election_overdue(*report);
+    });
+  }
+
+  // Returns the current report of `id`, or null.
   const MemberReport* find(const std::string& id) const {
     const auto found = current_.find(id);
     return found == current_.end() ? nullptr : found->second;
   }
 
+ private:
   // A firewall refuses connections too, but then the peer shows later signs of life.
   bool has_exited(const PeerMetrics& peer, const MemberReport& by) const {
     if (!is_lost(peer, by) || !peer.error.ends_with("refused")) {
@@ -150,6 +185,10 @@ class Testimony {
       }
       return is_out_of_contact || down_.contains(id) ? Standing::unreachable : Standing::unreported;
     }
+    // The leader and a member that has just started need a moment to learn of each other.
+    if (witness_leads && report->is_recovering && report->running_us < last_signs_us) {
+      return Standing::recovering;
+    }
     if (report->is_outside || (witness_leads && link == nullptr && report != witness_)) {
       return Standing::outside;
     }
@@ -171,40 +210,142 @@ class Testimony {
   const MemberReport* witness_ = nullptr;
 };
 
-// A voter with a slow or full disk may be unable to stand in for one that fails.
-std::string describe_tolerance(const Verdict& verdict, const NameSet& voters) {
-  const auto working = std::ranges::count_if(voters, [&](const std::string& id) {
-    return verdict.members.at(id) > Standing::stalled &&
-           std::ranges::none_of(verdict.findings, [&](const Finding& finding) {
-             return (finding.cause == CauseCode::slow_disk ||
-                     finding.cause == CauseCode::disk_full) &&
-                    std::ranges::count(finding.members, id) > 0;
+// Returns the voters that are known to be able to stand in for one that fails. All links among them
+// are sound, so that any majority of them can elect a leader.
+NameSet working_voters(const Verdict& verdict, const Testimony& testimony) {
+  constexpr std::array impairments = {
+      CauseCode::slow_disk, CauseCode::disk_full, CauseCode::replication_lag};
+  NameSet working = testimony.voters();
+  std::erase_if(working, [&](const std::string& id) {
+    return verdict.members.at(id) != Standing::serving || testimony.find(id)->is_rolled_back ||
+           has_finding(verdict, id, CauseCode::data_corrupt, Severity::critical) ||
+           std::ranges::any_of(impairments, [&](CauseCode cause) {
+             return has_finding(verdict, id, cause, Severity::warning);
            });
   });
-  const auto spare = working - std::ssize(voters) / 2 - 1;
-  return voters.size() == 1 ? "It is the only voter."
-                            : fmt::format("{} of {} voters work normally, and {} may fail.",
-                                          working,
-                                          voters.size(),
-                                          spare > 0 ? std::to_string(spare) : "none");
+  const auto unsound_links = [&](const std::string& id) {
+    return std::ranges::count_if(
+        working, [&](const std::string& other) { return !testimony.has_sound_link(id, other); });
+  };
+  while (!working.empty()) {
+    const auto worst = std::ranges::max_element(working, {}, unsound_links);
+    if (unsound_links(*worst) == 0) {
+      break;
+    }
+    working.erase(worst);
+  }
+  return working;
 }
 
-// Returns the sentences of the verdict, the most important first. There are at least two.
-std::vector<std::string> explain_verdict(const Verdict& verdict, const Testimony& testimony) {
-  std::vector<std::string> sentences;
-  if (verdict.writes == Writes::unavailable) {
-    sentences.emplace_back("Writes are unavailable.");
-  } else if (verdict.writes == Writes::rejected) {
-    sentences.emplace_back(writes_rejected);
+std::string describe_tolerance(const Verdict& verdict, const Testimony& testimony) {
+  const NameSet voters = testimony.voters();
+  if (voters.size() == 1) {
+    return "It is the only voter.";
   }
+  const NameSet working = working_voters(verdict, testimony);
+  // Late replies keep a leader in office, so its links count even if it is not among those voters.
+  const auto usable = std::ranges::count_if(
+      working, [&](const std::string& id) { return testimony.has_sound_link(id, verdict.leader); });
+  const auto spare = usable - std::ssize(voters) / 2 - 1;
+  const auto is_unreported = [&](const std::string& id) {
+    return verdict.members.at(id) == Standing::unreported;
+  };
+  if (spare <= 0 && std::ranges::any_of(voters, is_unreported)) {
+    return "It is unknown whether the cluster would survive a failure.";
+  }
+  return fmt::format("{} of {} voters work normally, and {} may fail.",
+                     working.size(),
+                     voters.size(),
+                     spare > 0 ? std::to_string(spare) : "none");
+}
+
+using Sentences = std::vector<std::string>;
+
+// Adds a sentence for each standing other than `serving` and `implied`, the worst first.
+void add_standings(const Verdict& verdict,
+                   Sentences& sentences,
+                   Standing implied = Standing::serving) {
   std::map<Standing, NameSet> impaired;
   for (const auto& [id, standing] : verdict.members) {
-    impaired[standing].insert(id);
+    if (standing != Standing::serving && standing != implied) {
+      impaired[standing].insert(id);
+    }
   }
-  impaired.erase(Standing::serving);
   for (const auto& [standing, names] : impaired) {
     sentences.push_back(state_sentence(names, standing));
   }
+}
+
+// Adds the worst injected fault, unless it is too mild to explain the state of the cluster.
+void add_injected_fault(const Verdict& verdict, Sentences& sentences) {
+  const auto fault = std::ranges::find_if(verdict.findings, [](const Finding& finding) {
+    return finding.is_injected && finding.cause != CauseCode::quorum_lost;
+  });
+  if (fault == verdict.findings.end()) {
+    return;
+  }
+  const bool is_headline = fault == verdict.findings.begin() &&
+                           std::ranges::all_of(verdict.members, [](const auto& entry) {
+                             return entry.second == Standing::serving;
+                           });
+  const Finding* lost_quorum = find_lost_quorum(verdict);
+  if (lost_quorum != nullptr ? lost_quorum->is_injected
+                             : is_headline || fault->severity == Severity::critical) {
+    sentences.push_back(fault->explanation);
+  }
+}
+
+Sentences explain_leadership(const Verdict& verdict, const Testimony& testimony) {
+  Sentences sentences;
+  if (verdict.writes == Writes::rejected) {
+    sentences.emplace_back(writes_rejected);
+  }
+  add_standings(verdict, sentences);
+  if (sentences.empty()) {
+    const std::string problem = describe_worst(verdict.findings);
+    sentences.push_back(problem.empty() ? "All is well." : problem);
+  }
+  sentences.insert(sentences.begin() + 1, verdict.leader + " is the leader.");
+  add_injected_fault(verdict, sentences);
+  NameSet cut_off;
+  for (const auto& [id, standing] : verdict.members) {
+    const MemberReport* report = testimony.find(id);
+    if (report != nullptr && is_election_overdue(*report)) {
+      cut_off.insert(id);
+    }
+  }
+  if (!cut_off.empty()) {
+    sentences.push_back(fmt::format("Writes to {} fail.", list_text(cut_off)));
+  }
+  sentences.push_back(describe_tolerance(verdict, testimony));
+  return sentences;
+}
+
+bool is_ordinary_election(const Verdict& verdict, const Testimony& testimony) {
+  return verdict.writes == Writes::unavailable && verdict.leader.empty() && testimony.is_electing();
+}
+
+// Returns the sentences of the verdict, the most important first. There are at least two.
+Sentences explain_verdict(const Verdict& verdict, const Testimony& testimony) {
+  if (verdict.writes == Writes::available || verdict.writes == Writes::rejected) {
+    return explain_leadership(verdict, testimony);
+  }
+  Sentences sentences;
+  if (const Finding* lost_quorum = find_lost_quorum(verdict)) {
+    if (verdict.writes == Writes::unavailable) {
+      sentences.emplace_back(writes_unavailable);
+    }
+    sentences.push_back(lost_quorum->explanation);
+    add_standings(verdict, sentences, Standing::leaderless);
+    add_injected_fault(verdict, sentences);
+    sentences.push_back(lost_quorum->advice);
+    return sentences;
+  }
+  if (verdict.writes == Writes::unavailable) {
+    sentences.emplace_back(is_ordinary_election(verdict, testimony) ? "Writes wait for an election."
+                                                                    : writes_unavailable);
+  }
+  add_standings(verdict, sentences);
   const MemberReport& witness = testimony.witness();
   if (verdict.writes == Writes::unknown) {
     if (!witness.leader.empty()) {
@@ -213,14 +354,8 @@ std::vector<std::string> explain_verdict(const Verdict& verdict, const Testimony
                               : fmt::format("{} follows {}.", witness.id, witness.leader));
     }
     sentences.emplace_back("It is unknown whether writes are available.");
-  } else if (verdict.writes != Writes::unavailable) {
-    if (sentences.empty()) {
-      const std::string problem = describe_worst(verdict.findings);
-      sentences.push_back(problem.empty() ? "All is well." : problem);
-    }
-    sentences.insert(sentences.begin() + 1, verdict.leader + " is the leader.");
-    sentences.push_back(describe_tolerance(verdict, testimony.voters()));
   }
+  add_injected_fault(verdict, sentences);
   return sentences;
 }
 
@@ -271,7 +406,8 @@ Verdict judge(const std::vector<MemberReport>& reports, std::int64_t now_us) {
     verdict.needs_action =
         worst <= Standing::stalled || is_recovery_overdue ||
         std::ranges::count(verdict.findings, Severity::critical, &Finding::severity) > 0;
-  } else if (verdict.writes != Writes::unknown) {
+  } else if (find_lost_quorum(verdict) != nullptr ||
+             (verdict.writes != Writes::unknown && !is_ordinary_election(verdict, testimony))) {
     verdict.level = Level::bad;
   }
   return verdict;
@@ -290,6 +426,7 @@ std::string_view describe(Standing standing) {
   constexpr std::array labels = {"down",
                                  "unreachable",
                                  "not in the cluster",
+                                 "delayed",
                                  "no leader",
                                  "not applying writes",
                                  "not reachable from here",

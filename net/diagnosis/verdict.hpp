@@ -14,7 +14,8 @@
 // Every statement rests on a current report. That the observer receives nothing from a member says
 // something about the observer's link, and nothing about the cluster. Likewise, a member that
 // cannot reach the others may be the one that is cut off, so only a voter's own report can take it
-// out of the quorum.
+// out of the quorum. If none of the voters that report can find a leader, the level is `bad`
+// because their writes fail, even while it is unknown whether the other voters accept writes.
 
 namespace graftd::diagnosis {
 
@@ -30,6 +31,7 @@ enum class Standing : std::uint8_t {
   down,         // Its host refuses connections, and no member has received anything from it since.
   unreachable,  // The other members have lost contact with it.
   outside,      // It runs, but is not in the configuration.
+  delayed,      // It runs, but its messages take longer than the election timeout.
   leaderless,
   stalled,     // It has a leader, but applies no entries.
   unreported,  // The observer has no current report, and no member has lost contact with it.

@@ -449,7 +449,9 @@ void Network::Impl::on_probe(const NodeId& peer, const Probe& probe) {
   LinkHealth& link = found->second;
   link.last_contact = now;
   link.shut_down = probe.shutting_down;
-  if (probe.is_reply && probe.requested_at <= now) {
+  // The probes that an injected delay held back are overtaken once it has ended.
+  const bool is_overtaken = link.last_reply && probe.requested_at < *link.last_reply - link.rtt;
+  if (probe.is_reply && probe.requested_at <= now && !is_overtaken) {
     // Replies keep their order, so the earlier ones are lost once the latest has arrived.
     if (--link.unanswered_probes > 0 && probe.requested_at == link.last_probe) {
       link.unanswered_probes = 0;

@@ -20,6 +20,7 @@ from troubles_test import TroubleCase, in_own_network
 FAILURES_MAX_S = 15  # A longer stretch of failures must not be shown as healthy.
 REPORT_AGE_S = 5  # A verdict may describe this long ago, including delays on a loaded machine.
 CLIENT_HOST = "127.0.0.2"  # The observers use 127.0.0.1, so that a firewall can tell them apart.
+CLEAR = "`graftd chaos clear`"
 
 
 def headline(vizor):
@@ -38,18 +39,19 @@ class Observers(TroubleCase):
         self.assertEqual(status.returncode, 1)
         self.assertIn(b"These members belong to different clusters.", status.stdout)
 
-    def test_a_survivor_reports_that_it_has_no_leader(self):
+    def test_a_survivor_reports_that_it_has_no_quorum(self):
         self.start()
         vizor = self.enterContext(Vizor(self.cluster.directory, "serve", "-nodes", self.cluster.endpoints()))
         wait_until("health", lambda: headline(vizor).startswith("All is well."))
         wait_until("health through a follower", lambda: b"All is well." in self.follower.client("status").stdout)
         for node in self.cluster.nodes[1:]:
             node.kill()
-        expected = "node1 and node2 are unreachable. node0 has no leader."
+        expected = ("node0 has no quorum: it reaches 1 of 3 voters, so its writes fail. "
+                    "node1 and node2 are unreachable.")
         wait_until("the headline", lambda: headline(vizor) == expected)
         status = self.cluster.nodes[0].client("status")
         self.assertEqual(status.returncode, 1)
-        self.assertIn(expected + " It is unknown whether writes are available.", status.stdout.decode())
+        self.assertIn(expected + " Start or resume the other voters.", status.stdout.decode())
 
     def test_an_attached_vizor_distinguishes_a_shutdown_from_the_kill_of_all_members(self):
         self.start()
@@ -86,6 +88,118 @@ class Observers(TroubleCase):
                 request(vizor.port, "POST", "/ingest", lines, headers={"Content-Type": "application/x-ndjson"})
                 writes = wait_until("a verdict", lambda: vizor.get_json("/api/story")["now"].get("writes"))
                 self.assertEqual(writes, "unknown")
+
+
+def plain(text):
+    """Flattens a text of the story, or a list of them."""
+    if isinstance(text, list):
+        return "".join(plain(part) + " " * isinstance(part, list) for part in text)
+    return text if isinstance(text, str) else text["t"]
+
+
+class Experiments(TroubleCase):
+    """Breaks real clusters as a student would."""
+
+    def watch(self, size=3):
+        cluster = Cluster(size)
+        self.vizor = self.enterContext(Vizor(cluster.directory))
+        cluster.flags += ["-trace", "full", "-vizor", self.vizor.url]
+        self.start(cluster)
+        self.followers = [node for node in cluster.nodes if node is not self.leader]
+        self.both_say("All is well.", f"{size // 2} may fail")
+
+    def story(self):
+        return self.vizor.get_json("/api/story")
+
+    def both_say(self, *texts):
+        """Waits until the verdict and the findings of both observers have all `texts`, and returns what they say."""
+        said = []
+
+        def agree():
+            story = self.story()
+            findings = [finding for finding in story.get("findings", []) if finding["ongoing"]]
+            said[:] = [self.cluster.client("status").stdout.decode(),
+                       plain(story["now"]["title"]) + json.dumps([story["now"], findings])]
+            return all(text in output for text in texts for output in said)
+        try:
+            wait_until(f"{texts}", agree, interval_s=0.2)
+        except AssertionError:
+            print(*said, sep="\n")
+            raise
+        return "\n".join(said)
+
+    def incident(self, cause):
+        return json.dumps(wait_until(f"an incident with the cause {cause}", lambda: next(
+            (incident for incident in self.story()["incidents"] if incident.get("cause") == cause), None),
+            interval_s=0.2))
+
+    def inject(self, node, *arguments):
+        chaos(node, *arguments).check_returncode()
+
+    def check_write(self, node):
+        self.assertEqual(node.client("-timeout", "10s", "put", "a", "b").returncode, 0)
+
+    def test_a_long_delay_is_never_called_a_partition(self):
+        self.watch()
+        self.inject(self.leader, "delay", "10s")
+        self.both_say(f"{self.leader} is delayed.", "An injected delay", CLEAR, "none may fail",
+                      f"Writes to {self.leader} fail.")
+        wait_until("a long silence", lambda: self.leader.status()["health"]["peers"][0]["silent_us"] > 6e6)
+        self.assertIn("An injected delay", self.incident("slow-link"))
+        self.inject(self.leader, "clear")
+        self.both_say("All is well.", "1 may fail")
+        self.assertNotIn("network-partition", json.dumps(self.story()))
+
+    def test_a_delayed_leader_has_not_fallen_behind(self):
+        self.watch()
+        self.inject(self.leader, "delay", "200ms")
+        self.assertNotIn("behind", self.both_say(f"{self.leader} has a network delay.", "for 200 ms", "none may fail"))
+
+    def test_a_small_delay_neither_breaks_the_promise_nor_explains_a_kill(self):
+        self.watch()
+        self.inject(self.follower, "delay", "30ms")
+        self.inject(self.leader, "delay", "5ms")
+        self.both_say("for 30 ms", "1 may fail")
+        self.leader.kill()
+        self.check_write(self.follower)
+        self.assertNotIn("delay", self.incident("process-stopped"))
+
+    def test_followers_that_cannot_reach_each_other_cannot_replace_the_leader(self):
+        self.watch()
+        self.inject(self.followers[0], "partition", self.followers[1].id, "-direction", "out")
+        self.both_say("An injected one-way partition", "none may fail")
+        self.leader.kill()
+        self.both_say("Writes are unavailable.", "have no quorum", CLEAR)
+        self.assertNotEqual(self.follower.client("-timeout", "1s", "put", "a", "b").returncode, 0)
+
+    def test_five_voters_keep_their_promise_beside_a_delayed_one(self):
+        self.watch(5)
+        self.inject(self.followers[-1], "delay", "10s")
+        self.both_say("4 of 5 voters work normally, and 1 may fail.")
+        self.assertIn("An injected delay", self.incident("slow-link"))
+        self.leader.kill()
+        self.check_write(self.follower)
+        self.both_say("3 of 5 voters work normally, and none may fail.")
+        self.assertNotIn("network-partition", json.dumps(self.story()))
+
+    def test_a_split_with_the_leader_in_the_minority(self):
+        self.watch(5)
+        minority = sorted([self.leader, self.follower], key=str)
+        for node in (self.follower, self.leader):
+            for other in self.followers[1:]:
+                self.inject(node, "partition", other.id)
+        self.both_say("An injected partition", CLEAR, f"Writes to {minority[0]} and {minority[1]} fail.",
+                      "none may fail")
+        self.assertIn("An injected partition", self.incident("network-partition"))
+        self.check_write(self.followers[-1])
+
+    def test_a_voter_without_a_quorum_claims_nothing_about_the_others(self):
+        self.watch()
+        for node in self.followers:
+            node.process.send_signal(signal.SIGSTOP)
+        said = self.both_say(f"{self.leader} has no quorum: it reaches 1 of 3 voters, so its writes fail.")
+        self.assertNotRegex(said, "force|are down|Writes are unavailable")
+        self.assertEqual(self.story()["now"]["level"], "bad")
 
 
 class Truth(TroubleCase):
@@ -137,15 +251,19 @@ class Truth(TroubleCase):
             if connection.getresponse().status == 200:
                 self.successes[node, method].append(time.time())
 
-    def writes_between(self, begin, end):
-        return sorted(at for node in self.cluster.nodes for at in self.successes[node, "PUT"] if begin < at < end)
+    def writes_between(self, begin, end, nodes=None):
+        return sorted(at for node in nodes or self.cluster.nodes for at in self.successes[node, "PUT"]
+                      if begin < at < end)
 
-    def compare(self, observer, verdict, asked_at):
+    def compare(self, observer, verdict, asked_at, findings):
         self.seen.add(verdict["writes"])
         previous, self.levels[observer] = self.levels.get(observer), verdict["level"]
         if previous == verdict["level"] == "bad":  # One sample can hit an election that fits between two writes.
             begin, end = asked_at - REPORT_AGE_S, time.time()
-            times = [begin, *self.writes_between(begin, end), end]
+            # Unless the verdict rules out all writes, it speaks only of the members that have no quorum.
+            named = [node for finding in findings for node in self.cluster.nodes
+                     if finding["cause"] == "quorum-lost" and finding["ongoing"] and node.id in finding["members"]]
+            times = [begin, *self.writes_between(begin, end, named if verdict["writes"] == "unknown" else None), end]
             self.assertGreater(max(b - a for a, b in zip(times, times[1:])), 0.2, verdict)
         any_write = max(self.successes[node, "PUT"][-1] for node in self.cluster.nodes)
         every_client = min(times[-1] for times in self.successes.values())
@@ -160,14 +278,15 @@ class Truth(TroubleCase):
         """Checks both observers once, and returns true if all members serve."""
         asked_at = time.time()
         story = self.vizor.get_json("/api/story")
-        self.compare("vizor", story["now"], asked_at)
+        self.compare("vizor", story["now"], asked_at, story.get("findings", []))
         for incident in story["incidents"]:
             begin = incident["from"] / 1e6
             end = begin + incident.get("no_writes_ms", 0) / 1e3
             self.assertFalse(self.writes_between(begin + REPORT_AGE_S, end - REPORT_AGE_S), incident)
         status = self.cluster.client("status", "-o", "json")
-        verdict = json.loads(status.stdout)[0]["verdict"]
-        self.compare("status", verdict, asked_at)
+        entries = json.loads(status.stdout)
+        verdict = entries[0]["verdict"]
+        self.compare("status", verdict, asked_at, [finding for entry in entries for finding in entry["findings"]])
         self.assertTrue(verdict["writes"] == "available" or status.returncode != 0, verdict)
         return status.returncode == 0 and story["now"]["writes"] == "available"
 

@@ -71,8 +71,9 @@ class ReorderBuffer {
   static constexpr std::size_t buffered_max = 4096;
   // Maximum number of dropped ranges (`trace.gap` events) that are remembered per node.
   static constexpr std::size_t dropped_max = 1024;
-  // How long to wait for missing events before they count as lost.
-  static constexpr std::int64_t gap_timeout_us = 2'000'000;
+  // How long to wait for missing events before they count as lost. A log shipper resends a failed
+  // batch seconds after newer ones. The checks that need these events wait longer (DeferredChecks).
+  static constexpr std::int64_t gap_timeout_us = 8'000'000;
 
   // Adds an event that arrived at `now_us` and calls `on_event`, before returning, for each event
   // that is now in order. Discards the event if it is a duplicate or has already been counted as

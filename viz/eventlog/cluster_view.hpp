@@ -57,12 +57,13 @@ struct Violation {
 
 // Totals of the input that vizor has processed, for the status endpoint and the metrics.
 struct Counters {
-  std::uint64_t events = 0;      // Events applied to the view.
-  std::uint64_t duplicates = 0;  // Input documents dropped because they had been received before.
-  std::uint64_t malformed = 0;   // Input documents that could not be parsed.
-  std::uint64_t gaps = 0;        // Ranges of lost events, reported by a node or detected by vizor.
-  std::uint64_t late = 0;        // Events that arrived too late to be put in order.
-  std::uint64_t rejected = 0;    // Input documents dropped because of the limit on nodes.
+  std::uint64_t events = 0;       // Events applied to the view.
+  std::uint64_t duplicates = 0;   // Input documents dropped because they had been received before.
+  std::uint64_t malformed = 0;    // Input documents that could not be parsed.
+  std::uint64_t gaps = 0;         // Ranges of lost events, reported by a node or detected by vizor.
+  std::uint64_t late = 0;         // Events that arrived too late to be put in order.
+  std::uint64_t rejected = 0;     // Input documents dropped because of the limit on nodes.
+  std::uint64_t filled_gaps = 0;  // Those of `gaps` whose events have all arrived since.
 };
 
 // The state of the observed Raft cluster, computed by applying the ordered events one by one: the
@@ -102,6 +103,9 @@ class ClusterView {
   // Returns the first violations_max distinct safety violations, oldest first. They are the safety
   // checker's findings plus the view's own check for two leaders in one term.
   const std::vector<Violation>& violations() const { return violations_; }
+
+  // Records that the last missing event of a gap has arrived.
+  void count_filled_gap() { ++counters_.filled_gaps; }
 
   // Returns the totals of applied events and of dropped, lost and late input.
   const Counters& counters() const { return counters_; }

@@ -41,7 +41,7 @@ void EventLog::add_reports(const std::vector<ingest::StoredEvent>& events, std::
     if (auto report =
             event.type == "node.stat" ? diagnosis::report_in_event(event.json) : std::nullopt) {
       reports.emplace_back(*std::move(report)).observed_us = clocks_.date(event, now_us);
-      reports.back().batch_interval_us = clocks_.batch_interval_us(event);
+      reports.back().is_shipped = is_shipped(event);
     }
   }
   std::ranges::stable_sort(reports, {}, &diagnosis::MemberReport::observed_us);
@@ -51,13 +51,23 @@ void EventLog::add_reports(const std::vector<ingest::StoredEvent>& events, std::
   }
 }
 
+void EventLog::track_gaps(const ingest::StoredEvent& event) {
+  for (ingest::StoredEvent& gap : gap_detector_.detect(event)) {
+    append(std::move(gap));
+  }
+  if (const std::optional<GapDetector::ReportedGap> gap = gap_detector_.fill(event)) {
+    timeline_builder_.add_late_event(gap->evidence);
+    if (gap->missing == 0) {
+      view_.count_filled_gap();
+    }
+  }
+}
+
 bool EventLog::flush_ordered(std::int64_t now_us) {
   std::vector<ingest::StoredEvent> ordered;
   reorder_buffer_.drain_ordered(now_us, ordered);
   for (ingest::StoredEvent& event : ordered) {
-    for (ingest::StoredEvent& gap : gap_detector_.detect(event)) {
-      append(std::move(gap));
-    }
+    track_gaps(event);
     std::optional<ingest::StoredEvent> inferred = event_from_peer_report(event, view_);
     append(std::move(event));
     if (inferred) {
@@ -77,9 +87,7 @@ void EventLog::replay(ingest::StoredEvent event) {
   if (event.check_event) {
     checker_.add(std::move(*std::exchange(event.check_event, std::nullopt)), now_us);
   }
-  for (ingest::StoredEvent& gap : gap_detector_.detect(event)) {
-    append(std::move(gap));
-  }
+  track_gaps(event);
   append(std::move(event));
   emit_findings(now_us);
 }

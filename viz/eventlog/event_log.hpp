@@ -112,6 +112,7 @@ class EventLog {
 
  private:
   void add_reports(const std::vector<ingest::StoredEvent>& events, std::int64_t now_us);
+  void track_gaps(const ingest::StoredEvent& event);
   void append(ingest::StoredEvent event);
   void update_timeline(ingest::StoredEvent& event);
   void add_violation_to_timeline(const ingest::StoredEvent& event);

@@ -93,16 +93,30 @@ class HealthSummary {
     return index < states.size() ? &states[index] : nullptr;
   }
 
+  // Uses the same evidence as the title, so that the two cannot contradict each other.
+  diagnosis::Standing standing_of(const std::string& name) const {
+    using diagnosis::Standing;
+    const timeline::Health& health = timeline_->now;
+    if (health.writes) {
+      return health.standings.contains(name) ? health.standings.at(name) : Standing::unreported;
+    }
+    const auto node = view_.nodes().find(name);
+    const bool is_up = node != view_.nodes().end() && liveness(name, node->second) == Liveness::up;
+    return is_up ? Standing::serving : Standing::down;
+  }
+
   std::string format_up_count() const {
     const std::vector<std::string> voters = view_.voters();
-    const auto up_count = std::count_if(voters.begin(), voters.end(), [&](const std::string& name) {
-      const auto node = view_.nodes().find(name);
-      return node != view_.nodes().end() && liveness(name, node->second) == Liveness::up;
-    });
-    const bool has_unreported =
-        timeline_->now.writes && std::ranges::count(timeline_->now.states,
-                                                    timeline::MemberState::Role::unknown,
-                                                    &timeline::MemberState::role) > 0;
+    std::size_t up_count = 0;
+    bool has_unreported = false;
+    for (const std::string& name : voters) {
+      const diagnosis::Standing standing = standing_of(name);
+      if (standing == diagnosis::Standing::unreported) {
+        has_unreported = true;
+      } else if (standing > diagnosis::Standing::unreachable) {
+        ++up_count;
+      }
+    }
     return fmt::format("{} of {} {}", up_count, voters.size(), has_unreported ? "reporting" : "up");
   }
 
@@ -146,7 +160,7 @@ json::object counters_json(const Counters& counters) {
   json::object object{{"events", counters.events},
                       {"duplicates", counters.duplicates},
                       {"malformed", counters.malformed},
-                      {"gaps", counters.gaps},
+                      {"gaps", counters.gaps - counters.filled_gaps},
                       {"late", counters.late}};
   if (counters.rejected > 0) {
     object["refused"] = counters.rejected;

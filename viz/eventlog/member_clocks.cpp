@@ -14,11 +14,10 @@ constexpr std::size_t member_clocks_max = 256;
 constexpr std::int64_t offset_jitter_us = 500'000;
 constexpr std::int64_t steady_us_min = 700'000;
 constexpr std::int64_t tolerated_skew_us = 5'000'000;
-constexpr std::int64_t batch_interval_us_max = 8'000'000;
-
-bool is_shipped(const ingest::StoredEvent& event) { return !event.is_direct && !event.is_excerpt; }
 
 }  // namespace
+
+bool is_shipped(const ingest::StoredEvent& event) { return !event.is_direct && !event.is_excerpt; }
 
 void MemberClocks::observe(const ingest::StoredEvent& event, std::int64_t now_us) {
   if (!event.mono_us || !event.from_member) {
@@ -41,9 +40,6 @@ void MemberClocks::observe(const ingest::StoredEvent& event, std::int64_t now_us
       std::min(clock.offset_us + elapsed_us / (is_shipped(event) ? 1000 : 10), offset_us);
   if (std::abs(event.wall_us - now_us) < offset_jitter_us) {
     clock.offset_us = std::max(clock.offset_us, offset_us - offset_jitter_us);
-  }
-  if (is_shipped(event) && elapsed_us > offset_jitter_us) {
-    clock.batch_interval_us = std::min(elapsed_us, batch_interval_us_max);
   }
   const bool may_be_old =
       is_shipped(event) && clock.latest_date(event) - event.time_ns / 1000 > tolerated_skew_us;
@@ -69,12 +65,7 @@ std::int64_t MemberClocks::date(const ingest::StoredEvent& event, std::int64_t n
   // The wall clock is all that shows the age of a replay, unless it lies in the future.
   return event.wall_us <= now_us + tolerated_skew_us
              ? std::min(event.wall_us, latest_us)
-             : latest_us - diagnosis::threshold::report_age_us;
-}
-
-std::int64_t MemberClocks::batch_interval_us(const ingest::StoredEvent& event) const {
-  const Clock* clock = find(event);
-  return clock != nullptr ? clock->batch_interval_us : 0;
+             : latest_us - diagnosis::report_lifetime_us(is_shipped(event));
 }
 
 // A hybrid logical clock stays ahead after the wall clock has been corrected.

@@ -9,6 +9,9 @@
 
 namespace graftd::viz::eventlog {
 
+// Returns true if `event` came through a log, and not straight from its member.
+bool is_shipped(const ingest::StoredEvent& event);
+
 // Dates events on vizor's monotonic clock. The time of arrival cannot do that, because members and
 // log shippers deliver backlogs. The members' wall clocks cannot either, because they may be wrong.
 //
@@ -24,10 +27,6 @@ class MemberClocks {
   // Returns when `event`, which arrived at `now_us`, happened. In doubt, the result is too early.
   std::int64_t date(const ingest::StoredEvent& event, std::int64_t now_us) const;
 
-  // Returns the time between the latest two batches of the log shipper that delivered `event`, or
-  // 0.
-  std::int64_t batch_interval_us(const ingest::StoredEvent& event) const;
-
   // Returns what to add to the hybrid logical clock of `event` so that a wrong clock does not
   // distort the timeline. Errors of a few seconds are kept, because that clock orders events
   // exactly.
@@ -40,7 +39,6 @@ class MemberClocks {
     std::int64_t updated_us = 0;
     std::int64_t steady_offset_us = 0;  // No offset has been much smaller since `steady_since_us`.
     std::int64_t steady_since_us = 0;
-    std::int64_t batch_interval_us = 0;
     bool is_trusted = false;
     bool has_successor = false;
 

@@ -50,7 +50,7 @@ ingest::StoredEvent make_gap_event(const ingest::StoredEvent& next_event,
   event.dropped = ingest::DroppedRange{from, to};
   const std::uint64_t count = to - from + 1;
   event.observation = make_observation(next_event, next_event.node, timeline::EventGap{count});
-  event.description = fmt::format("{}: {}{} lost ({} to {})",
+  event.description = fmt::format("{}: {}{} lost or late ({} to {})",
                                   next_event.node,
                                   count,
                                   count == 1 ? " event" : " events",
@@ -163,6 +163,12 @@ std::vector<ingest::StoredEvent> GapDetector::detect(const ingest::StoredEvent& 
     }
     if (covered_to == 0) {
       gaps.push_back(make_gap_event(event, node->next_seq, gap_end - 1));
+      open_gaps_.push_front({.evidence = gaps.back().observation->evidence,
+                             .node = event.node,
+                             .incarnation = event.incarnation,
+                             .range = *gaps.back().dropped,
+                             .missing = gap_end - node->next_seq});
+      open_gaps_.resize(std::min(open_gaps_.size(), open_gaps_max));
     }
     node->next_seq = covered_to == 0 ? gap_end : std::min(covered_to, event.seq - 1) + 1;
   }
@@ -171,6 +177,22 @@ std::vector<ingest::StoredEvent> GapDetector::detect(const ingest::StoredEvent& 
     return range.first.first == node->incarnation && range.second < node->next_seq;
   });
   return gaps;
+}
+
+std::optional<GapDetector::ReportedGap> GapDetector::fill(const ingest::StoredEvent& event) {
+  const auto found = std::ranges::find_if(open_gaps_, [&](const ReportedGap& gap) {
+    return event.seq <= gap.range.to && event.seq >= gap.range.from &&
+           event.incarnation == gap.incarnation && event.node == gap.node;
+  });
+  if (found == open_gaps_.end()) {
+    return std::nullopt;
+  }
+  --found->missing;
+  ReportedGap gap = *found;
+  if (gap.missing == 0) {
+    open_gaps_.erase(found);
+  }
+  return gap;
 }
 
 ingest::StoredEvent make_finding_event(const check::PropertyFinding& finding,

@@ -40,6 +40,7 @@ constexpr auto cause_effects = std::to_array<CauseEffects>({
     {.cause = CauseCode::dns},  // A pod's name also stops resolving because the pod has stopped.
     {.cause = CauseCode::process_paused, .stalls = true},
     {.cause = CauseCode::network_partition},
+    {.cause = CauseCode::slow_link},
     {.cause = CauseCode::lossy_link},
     {.cause = CauseCode::slow_disk, .stalls = true},
     {.cause = CauseCode::cpu_starvation, .stalls = true},
@@ -53,6 +54,14 @@ constexpr std::int64_t prompt_return_us = 10 * second;
 // A shorter stall does not expire an election timeout.
 constexpr std::int64_t disruptive_stall_us = 200 * ms;
 
+// Returns true if the incident followed promptly on the beginning of `finding`.
+bool began_with(const Finding& finding, const Incident& incident) {
+  return std::ranges::any_of(finding.episodes, [&](const diagnosis::Episode& episode) {
+    return episode.from_us > incident.from.from_us - 2 * second &&
+           episode.from_us < incident.from.to_us + 2 * second;
+  });
+}
+
 // Returns true if the kind and the time of `finding` fit the incident.
 bool can_explain(const Finding& finding,
                  const CauseEffects& effects,
@@ -64,6 +73,19 @@ bool can_explain(const Finding& finding,
     return false;
   }
   const std::int64_t from_us = incident.from.from_us;
+  // Raft copes with a small delay or loss, except that a new delay leaves a gap in the heartbeats.
+  if ((finding.is_injected || finding.cause == CauseCode::slow_link) &&
+      finding.severity != diagnosis::Severity::critical &&
+      !(finding.worst_us >= disruptive_stall_us && began_with(finding, incident))) {
+    return false;
+  }
+  if (finding.is_injected && incident.symptom.kind == Symptom::Kind::stall) {
+    return began_with(finding, incident);  // The stall is only a guess from a lack of events.
+  }
+  if (finding.is_injected) {  // Its times are exact, and it neither ends nor stalls a process.
+    return incident.symptom.kind == Symptom::Kind::no_contact &&
+           occurred_between(finding, from_us, incident.from.to_us + 2 * second);
+  }
   const std::int64_t to_us = incident.to ? incident.to->to_us : std::max(now_us, finding.last_us);
   const std::int64_t onset_end_us =
       std::min(incident.from.to_us + onset_tolerance_us, to_us + 2 * second);
@@ -148,6 +170,10 @@ void adopt_findings(Incident& incident,
   }
   // An exit remains a fact, whatever caused it or kept the member from returning.
   Text explanation = has_exited ? incident.explanation : format_text("Likely cause:");
+  const bool is_proven = findings.front()->is_injected && began_with(*findings.front(), incident);
+  if (is_proven) {
+    explanation.clear();
+  }
   if (incident.kind == "process-exited" || incident.kind == "leader-failed") {
     explanation.clear();  // The title and the finding already quote the error.
   }
@@ -155,7 +181,7 @@ void adopt_findings(Incident& incident,
     add_sentence(explanation, {with_evidence(findings[i]->explanation, {findings[i]->evidence})});
   }
   incident.cause = findings.front()->cause;
-  incident.likely = incident.likely || !has_exited;
+  incident.likely = !is_proven && (incident.likely || !has_exited);
   incident.level = std::max(incident.level, Level::warn);
   set_explanation(incident, explanation);
 }

@@ -386,7 +386,8 @@ std::optional<Cause> detect_pause(const CauseInput& input) {
   // Followers time out only after several missed heartbeats, so a shorter gap explains nothing.
   constexpr std::int64_t leader_pause_us_min = 100 * ms;
   const bool was_leader = input.raw.category == RawIncident::Category::leader;
-  if (was_leader && silence->to_us - silence->from_us < leader_pause_us_min) {
+  // A follower that receives nothing has nothing to report until its next health report.
+  if (silence->to_us - silence->from_us < (was_leader ? leader_pause_us_min : second)) {
     return std::nullopt;
   }
   Cause cause{.kind = CauseCode::process_paused,

@@ -524,7 +524,8 @@ bool IncidentDetector::end_partition_at_exit(const PriorState& before,
   const MemberInfo* member = cluster_.find(name);
   const auto slot = static_cast<std::size_t>(member - cluster_.members().data());
   const auto* fault = std::get_if<Fault>(&obs.body);
-  const bool is_killed = fault != nullptr && is_kill(*fault) && contains_name(fault->members, name);
+  const bool is_killed =
+      fault != nullptr && fault->active && is_kill(*fault) && contains_name(fault->members, name);
   if (obs.inferred || !(member->down || is_killed) || !before.states[slot].partitioned) {
     return false;
   }

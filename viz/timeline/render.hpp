@@ -162,6 +162,9 @@ Incident render_membership_change(const RawIncident& raw, const RenderContext& c
 // Renders an incident of category minor_event, such as a snapshot installation, a clock jump or a
 // quota alarm, as an incident with a single step.
 Incident render_minor_event(const RawIncident& raw, const RenderContext& ctx);
+// Corrects an incident about missing events, given how many events of each gap arrived `late`.
+// Returns false if none is missing any more. Leaves other incidents unchanged, and returns true.
+bool subtract_late_events(Incident& incident, const std::map<std::string, std::uint64_t>& late);
 // Returns an Incident with the given `kind` (such as "member-added") and severity `level`, and with
 // the ID, times, members and prior states of `raw`. The caller fills in the texts and steps.
 Incident make_incident(const RawIncident& raw, std::string kind, Level level);

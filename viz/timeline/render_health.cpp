@@ -22,8 +22,11 @@ Text render_tenure(const KnownLeader& known_leader, bool live, std::int64_t at_u
 Health render_verdict(const diagnosis::Verdict& verdict,
                       const Cluster& cluster,
                       std::int64_t at_us) {
-  Health health{
-      .at_us = at_us, .level = verdict.level, .states = cluster.states(), .writes = verdict.writes};
+  Health health{.at_us = at_us,
+                .level = verdict.level,
+                .states = cluster.states(),
+                .writes = verdict.writes,
+                .standings = verdict.members};
   for (const std::string& sentence : verdict.headline) {
     health.title.push_back({plain(sentence)});
   }

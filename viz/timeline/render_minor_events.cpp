@@ -199,8 +199,7 @@ Text render_leader_change(const LeaderChanged& change, const std::string& eviden
              : format_text("{} took over from {}.", {subject, plain(change.previous_leader)});
 }
 
-Text render_event_gap(const TextSpan& subject, const RawIncident& raw) {
-  const std::uint64_t count = sum_field(raw, &EventGap::events);
+Text render_event_gap(const TextSpan& subject, std::uint64_t count) {
   return format_text("{} of {} {} missing. Its activity in that period is unknown.",
                      {plain(capitalize(format_count(count, "event", "events"))),
                       subject,
@@ -263,7 +262,10 @@ MinorEvent describe_minor_event(const RawIncident& raw) {
                         {with_evidence(capitalize(violation->message), {obs.evidence})}),
             {}};
   }
-  return {"events-missing", Level::warn, render_event_gap(subject, raw), {}};
+  return {"events-missing",
+          Level::warn,
+          render_event_gap(subject, sum_field(raw, &EventGap::events)),
+          {}};
 }
 
 }  // namespace
@@ -362,6 +364,11 @@ Incident render_minor_event(const RawIncident& raw, const RenderContext& ctx) {
     incident.leader = change->leader;
     incident.impact_known = false;
   }
+  for (const ObservationRecord& record : raw.records) {
+    if (const auto* gap = std::get_if<EventGap>(&record.obs.body)) {
+      incident.gaps[record.obs.evidence] += gap->events;
+    }
+  }
   if (incident.kind == "database-full") {
     const std::int64_t until_us = raw.to ? raw.to->from_us : ctx.now_us;
     incident.no_writes_us = until_us - raw.from.from_us;
@@ -369,6 +376,20 @@ Incident render_minor_event(const RawIncident& raw, const RenderContext& ctx) {
     incident.to.reset();  // An invariant violation never ends.
   }
   return incident;
+}
+
+bool subtract_late_events(Incident& incident, const std::map<std::string, std::uint64_t>& late) {
+  if (incident.gaps.empty()) {
+    return true;
+  }
+  std::uint64_t missing = 0;
+  for (const auto& [gap, events] : incident.gaps) {
+    missing += events - std::min(events, late.contains(gap) ? late.at(gap) : 0);
+  }
+  incident.title =
+      render_event_gap(with_evidence(incident.members.front(), {incident.id}), missing);
+  incident.steps.front().text = incident.title;
+  return missing > 0;
 }
 
 }  // namespace graftd::viz::timeline

@@ -173,6 +173,8 @@ std::string describe_outage(const IncidentAnalysis& analysis) {
   switch (analysis.cause.kind) {
     case CauseCode::network_partition:
       return analysis.cause.likely ? "unreachable" : "partitioned";
+    case CauseCode::process_paused:
+      return analysis.cause.likely ? "unreachable" : "paused";
     case CauseCode::process_stopped:
       return !analysis.cause.likely || has_subject_log(analysis) ? "down"
              : analysis.ongoing                                  ? "no longer reachable"
@@ -211,6 +213,10 @@ Text render_current_leader(const IncidentAnalysis& analysis) {
     return {};
   }
   const TextSpan subject = member_span(analysis, analysis.raw.leader_before->leader);
+  if (!analysis.ongoing && !analysis.ctx.cluster.is_inferred() &&
+      after->since.from_us > analysis.raw.from.to_us) {
+    return format_text("Meanwhile {} was elected.", {subject});
+  }
   return analysis.ongoing ? format_text("{} is the leader.", {subject})
                           : format_text("{} remained the leader.", {subject});
 }

@@ -152,6 +152,8 @@ struct Incident {
   MemberStates states_before;  // The member states just before the incident.
   std::vector<Step> steps;
   Symptom symptom{};  // Not serialized.
+  // For `events-missing`, how many events each gap lacked, by its evidence. Not serialized.
+  std::map<std::string, std::uint64_t> gaps{};
 };
 
 // An interval of at least two seconds without incidents, between two of them or after the last one.
@@ -180,6 +182,7 @@ struct Health {
   Text details;             // The leader's tenure and how many more nodes may fail; may be empty.
   MemberStates states;
   std::optional<diagnosis::Writes> writes{};  // Only if the members send health reports.
+  std::map<std::string, diagnosis::Standing> standings{};  // From those reports. Not serialized.
 };
 
 // The complete result of the analysis: the current health of the cluster and its history of leaders

@@ -5,6 +5,7 @@
 #include "viz/timeline/detector.hpp"
 #include "viz/timeline/elections.hpp"
 #include "viz/timeline/format.hpp"
+#include "viz/timeline/injected_faults.hpp"
 #include "viz/timeline/render.hpp"
 #include "viz/timeline/writes.hpp"
 
@@ -96,6 +97,8 @@ struct Builder::Impl {
                  std::int64_t now_us,
                  std::vector<diagnosis::Finding> findings,
                  const std::optional<diagnosis::Verdict>& verdict) const;
+  void withdraw_filled_gaps(std::vector<Incident>& incidents) const;
+  void drop_unused_late_events();
   Text render_healthy_period(std::int64_t from_us, std::int64_t to_us) const;
   void add_healthy_periods(Timeline& timeline, std::int64_t now_us) const;
   std::optional<Incident> finalize(const RawIncident& raw) const;
@@ -103,6 +106,8 @@ struct Builder::Impl {
   Limits limits;
   ActivityTracker activity;
   WriteTracker writes;
+  InjectedFaults faults;
+  std::map<std::string, std::uint64_t> late_events;  // Counts by the evidence of their gap.
   // Holds the observations that have left the reorder buffer. build() continues on a copy.
   IncidentDetector detector;
   LeaderlessDetector leaderless;
@@ -138,6 +143,9 @@ void Builder::Impl::add(const Observation& obs) {
     track_silences(obs);
   }
   leaderless.observe(obs);
+  for (Observation& end : faults.observe(obs)) {
+    insert(std::move(end));
+  }
   if (const auto* write = std::get_if<ClientWrite>(&obs.body)) {
     writes.observe(obs, *write);
   } else if (is_significant(obs)) {
@@ -353,7 +361,34 @@ void Builder::Impl::evict_removed_member() {
   detector.erase_member(slot);
 }
 
+// Keeps the counts for the gaps that are or may become part of an incident.
+void Builder::Impl::drop_unused_late_events() {
+  std::map<std::string, std::uint64_t> used;
+  for (const Observation& obs : reorder_buffer) {
+    used.insert(late_events.extract(obs.evidence));
+  }
+  for (const RawIncident& raw : detector.incidents()) {
+    for (const ObservationRecord& record : raw.records) {
+      used.insert(late_events.extract(record.obs.evidence));
+    }
+  }
+  for (const Incident& incident : finalized) {
+    for (const auto& [gap, events] : incident.gaps) {
+      used.insert(late_events.extract(gap));
+    }
+  }
+  late_events = std::move(used);
+}
+
 // ---- Building the timeline ----
+
+void Builder::Impl::withdraw_filled_gaps(std::vector<Incident>& incidents) const {
+  for (Incident& incident : std::exchange(incidents, {})) {
+    if (subtract_late_events(incident, late_events)) {
+      incidents.push_back(std::move(incident));
+    }
+  }
+}
 
 Timeline Builder::Impl::build(bool live,
                               std::int64_t now_us,
@@ -370,6 +405,9 @@ Timeline Builder::Impl::build(bool live,
   }
   Timeline timeline;
   timeline.findings = std::move(findings);
+  for (diagnosis::Finding& finding : timeline.findings) {
+    faults.explain(finding);
+  }
   diagnosis::sort_worst_first(timeline.findings);
   const RenderContext ctx{.cluster = provisional.cluster(),
                           .activity = activity,
@@ -388,6 +426,7 @@ Timeline Builder::Impl::build(bool live,
           live ? std::nullopt : leaderless.render(provisional.cluster())) {
     timeline.incidents.push_back(std::move(*leaderless_incident));
   }
+  withdraw_filled_gaps(timeline.incidents);
   std::stable_sort(timeline.incidents.begin(), timeline.incidents.end(), [](auto& a, auto& b) {
     return a.from.from_us > b.from.from_us;
   });
@@ -477,6 +516,14 @@ Builder::Builder(Builder&&) noexcept = default;
 Builder& Builder::operator=(Builder&&) noexcept = default;
 
 void Builder::add(const Observation& obs) { impl_->add(obs); }
+
+void Builder::add_late_event(const std::string& gap) {
+  if (!impl_->late_events.contains(gap)) {
+    impl_->drop_unused_late_events();
+  }
+  ++impl_->late_events[gap];
+  ++impl_->version;
+}
 
 Timeline Builder::build_live(std::int64_t now_us,
                              std::vector<diagnosis::Finding> findings,

@@ -38,6 +38,8 @@ class Builder {
   // late one is sorted into place if it is within the reorder buffer, which holds the last 10 s and
   // at most 2,000 observations.
   void add(const Observation& obs);
+  // Records that one event of the EventGap with the evidence `gap` has arrived after all.
+  void add_late_event(const std::string& gap);
 
   // Returns the timeline of a running cluster as of `now_us` (microseconds since the Unix epoch),
   // or as of the newest observation if that is later. Open incidents use the present tense.

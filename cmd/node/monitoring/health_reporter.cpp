@@ -22,6 +22,8 @@ namespace {
 
 // A round-trip time is reported for this long after the reply that measured it.
 constexpr Duration rtt_validity = std::chrono::seconds(3);
+// The reports of all members have stopped showing the effects of a fault this long after its end.
+constexpr Duration fault_memory = std::chrono::seconds(4);
 constexpr std::size_t backlog_samples_max = 3600;
 // A leader that was just elected or resumed has this long to collect responses.
 constexpr Duration first_responses_time = std::chrono::milliseconds(500);
@@ -155,6 +157,16 @@ void add_quota(const HealthReporter::Inputs& inputs, diagnosis::MemberReport& re
   }
 }
 
+diagnosis::InjectedFault to_reported_fault(const peers::LinkFault& fault) {
+  return {.peer = fault.peer.text,
+          .is_outgoing = fault.direction != peers::LinkDirection::in,
+          .is_incoming = fault.direction != peers::LinkDirection::out,
+          .rpc = std::string(fault.rpc == peers::RpcFilter::any ? "" : peers::name_of(fault.rpc)),
+          .delay_us = (fault.delay + fault.jitter).count(),
+          .has_jitter = fault.jitter > Duration::zero(),
+          .loss_percent = fault.partition ? 100 : std::llround(100 * fault.drop)};
+}
+
 void append_unsequenced_stat(const event::Event& event,
                              const std::string& cluster_id,
                              std::string& out) {
@@ -278,10 +290,35 @@ void HealthReporter::update_state(const Inputs& inputs, diagnosis::MemberReport&
     stalled_since_ = now;
   }
   report.stalled_us = (now - std::max(stalled_since_.value_or(now), running_since_)).count();
+  if (status.leader) {
+    leaderless_since_.reset();
+    report.leaderless_us.reset();
+  } else {
+    leaderless_since_ = std::max(leaderless_since_.value_or(now), running_since_);
+    report.leaderless_us = (now - *leaderless_since_).count();
+  }
+  add_faults(inputs, report);
   add_integrity(status.integrity, inputs.now.wall, report);
   add_quota(inputs, report);
   add_unstarted(inputs, report);
   add_peers(inputs, report);
+}
+
+void HealthReporter::add_faults(const Inputs& inputs, diagnosis::MemberReport& report) {
+  const Instant now = inputs.now.mono;
+  auto earlier = std::exchange(faults_, {});
+  report.faults.clear();
+  for (const peers::ActiveLinkFault& active : inputs.faults) {
+    report.faults.push_back(to_reported_fault(active.fault));
+    faults_.emplace_back(report.faults.back(), now);
+  }
+  for (auto& [fault, active_at] : earlier) {
+    if (now - active_at < fault_memory && std::ranges::count(report.faults, fault) == 0) {
+      fault.has_ended = true;
+      report.faults.push_back(fault);
+      faults_.emplace_back(fault, active_at);
+    }
+  }
 }
 
 void HealthReporter::add_unstarted(const Inputs& inputs, diagnosis::MemberReport& report) {
@@ -344,6 +381,7 @@ void HealthReporter::add_trends(const Inputs& inputs, diagnosis::MemberReport& r
        status.caught_up && !status.is_recovering ? std::optional(status.leases) : std::nullopt});
   for (const auto& [peer, link] : inputs.links) {
     samples_.front().losses[peer] = link.losses;
+    samples_.front().round_trips[peer] = link.rtt;
   }
   if (samples_.size() > samples_max) {
     samples_.pop_back();
@@ -433,6 +471,7 @@ void HealthReporter::add_peers(const Inputs& inputs, diagnosis::MemberReport& re
       clock_offsets.push_back(link.clock_offset.count());
       if (now - *link.last_reply < rtt_validity) {
         peer.rtt_us = round_trips.emplace_back(link.rtt.count());
+        peer.rtt_min_us = shortest_round_trip(member.id, link.rtt).count();
       }
     }
     if (inputs.status.role == RaftRole::leader) {
@@ -449,6 +488,16 @@ void HealthReporter::add_peers(const Inputs& inputs, diagnosis::MemberReport& re
   if (clock_offsets.size() > std::min<std::size_t>(report.peers.size(), 2)) {
     report.clock_offset_us = -lower_median(clock_offsets).value_or(0);
   }
+}
+
+Duration HealthReporter::shortest_round_trip(const NodeId& peer, Duration latest) const {
+  constexpr std::size_t reports = 3;
+  Duration shortest = latest;
+  for (std::size_t age = 0; age < reports; ++age) {
+    const std::map<NodeId, Duration>& earlier = sample(age).round_trips;
+    shortest = std::min(shortest, earlier.contains(peer) ? earlier.at(peer) : Duration::zero());
+  }
+  return shortest;
 }
 
 void HealthReporter::add_lag(const Inputs& inputs,

@@ -9,6 +9,7 @@
 #include "core/types.hpp"
 #include "net/activity.hpp"
 #include "net/diagnosis/member_report.hpp"
+#include "net/peers/link_faults.hpp"
 #include "net/peers/stats.hpp"
 
 #include <algorithm>
@@ -44,6 +45,7 @@ class HealthReporter {
     std::optional<LargestPrefix::Result> largest_prefix{};
     std::vector<diagnosis::LimitUse> limits{};  // The same limits each time.
     std::vector<logging::RecurringWarnings::Warning> warnings{};
+    std::vector<peers::ActiveLinkFault> faults{};
   };
 
   explicit HealthReporter(Instant started_at)
@@ -66,7 +68,7 @@ class HealthReporter {
   diagnosis::MemberReport report(const Inputs& inputs);
 
   // Brings the role, the peers and the alarms in an earlier report() up to date. Of `inputs`, it
-  // uses only the time, the status, the members, the links and the largest prefix.
+  // uses only the time, the status, the members, the links, the largest prefix and the faults.
   void update_state(const Inputs& inputs, diagnosis::MemberReport& report);
 
  private:
@@ -81,6 +83,7 @@ class HealthReporter {
     std::optional<std::uint64_t> leases;  // nullopt while the member is catching up.
     std::map<NodeId, peers::LinkLosses> losses{};
     std::vector<std::int64_t> limits_used{};
+    std::map<NodeId, Duration> round_trips{};
   };
 
   // Returns the sample of `age` reports ago, or the oldest one.
@@ -91,9 +94,11 @@ class HealthReporter {
   void add_trends(const Inputs& inputs, diagnosis::MemberReport& report);
   void add_limits(const Inputs& inputs, diagnosis::MemberReport& report);
   void add_unstarted(const Inputs& inputs, diagnosis::MemberReport& report);
+  void add_faults(const Inputs& inputs, diagnosis::MemberReport& report);
   void add_latencies(const Inputs& inputs, diagnosis::MemberReport& report);
   void add_peers(const Inputs& inputs, diagnosis::MemberReport& report);
   void add_lag(const Inputs& inputs, const kv::MemberStatus& member, diagnosis::PeerMetrics& peer);
+  Duration shortest_round_trip(const NodeId& peer, Duration latest) const;
   std::int64_t count_elections(const kv::StatusResponse& status, Instant now);
 
   const Instant started_at_;
@@ -109,6 +114,9 @@ class HealthReporter {
   std::deque<LatencyCounts> earlier_requests_{LatencyCounts()};
   Term leader_term_;  // The latest term in which this node knew a leader.
   Instant leader_since_;
+  std::optional<Instant> leaderless_since_;
+  // The faults of the latest report, each with the time at which it was last active.
+  std::vector<std::pair<diagnosis::InjectedFault, Instant>> faults_;
   Index applied_index_;
   std::optional<Instant> stalled_since_;
   std::map<std::uint64_t, Instant> unstarted_since_;

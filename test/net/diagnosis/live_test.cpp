@@ -54,7 +54,7 @@ MemberReport healthy_report(const char* id, const char* peer, const char* other_
           .term = 2,
           .leader = "a",
           .uptime_us = 600 * one_second,
-          .peers = {{.id = peer}, {.id = other_peer}}};
+          .peers = {{.id = peer, .rtt_us = 100}, {.id = other_peer, .rtt_us = 100}}};
 }
 
 struct ThreeReports {
@@ -93,6 +93,7 @@ TEST_CASE_FIXTURE(ThreeReports, "a report survives encoding, and invalid fields 
   a.clock_offset_us = -5;
   a.fsync_p99_us = 7;
   a.limits = {{.name = "watches", .used = 3, .consumer = "x"}};
+  a.faults = {{.peer = "*", .is_incoming = true, .rpc = "vote", .delay_us = 5}};
   a.warnings = {{"m", 1, "f"}};
   a.unstarted = {{"d", "http://d:1", true, 5}};
   a.peers[0] = {.id = "b", .lag = 0, .rejected = true, .error = "\"no\"\n"};
@@ -226,7 +227,75 @@ TEST_CASE_FIXTURE(ThreeReports, "slow links are a finding if both ends measure t
   c.peers[0].rtt_us = c.peers[1].rtt_us = 300'000;
   CHECK(causes() == "");
   a.peers[1].rtt_us = b.peers[1].rtt_us = 300'000;
-  CHECK(causes() == "replication-lag c");
+  CHECK(causes() == "slow-link c");
+  CHECK(headline_of({a, b, c}) == "c has a network delay. a is the leader.");
+  c.peers[0].rtt_min_us = c.peers[1].rtt_min_us = 100;
+  CHECK(causes() == "");
+}
+
+TEST_CASE_FIXTURE(ThreeReports, "an injected delay explains only symptoms of its own size") {
+  c.faults = {{.peer = "*", .is_outgoing = true, .delay_us = 5'000}};
+  silence_c(5);
+  CHECK(causes() == "network-partition c");
+  c.faults[0].delay_us = 10 * one_second;
+  CHECK(causes() == "slow-link c");
+  CHECK(worst().advice == injected_fault_advice);
+  CHECK(causes_of(diagnose({a, b})) == "peer-unreachable c");
+  c.faults[0].has_ended = true;
+  CHECK(causes() == "");
+  silence_c(60);
+  CHECK(causes() == "network-partition c");
+}
+
+TEST_CASE_FIXTURE(ThreeReports, "a long round trip replaces the partition that it looked like") {
+  advance(1);
+  silence_c(4);
+  advance(1);
+  silence_c(0);
+  for (PeerMetrics* link : {&a.peers[1], &b.peers[1], &c.peers[0], &c.peers[1]}) {
+    link->rtt_us = 5 * one_second;
+  }
+  advance(2);
+  CHECK(causes_of(monitor.live_findings(a.time_us)) == "slow-link c");
+}
+
+TEST_CASE_FIXTURE(ThreeReports, "a voter may fail only if the others could do without any one") {
+  REQUIRE(verdict_of({a, b, c}).details == "3 of 3 voters work normally, and 1 may fail.");
+  SUBCASE("a slow link between the followers") { b.peers[1].rtt_us = c.peers[1].rtt_us = 400'000; }
+  SUBCASE("a one-way link") { b.peers[1].silent_us = 2 * one_second; }
+  SUBCASE("unanswered probes") { b.peers[1].rtt_us.reset(); }
+  SUBCASE("lost votes") {
+    b.faults = {{.peer = "c", .is_incoming = true, .rpc = "vote", .loss_percent = 100}};
+  }
+  SUBCASE("a voter that is catching up") { c.is_recovering = true; }
+  SUBCASE("a voter that lags") { a.peers[1].lag_us = threshold::lag_us; }
+  SUBCASE("a voter whose vote does not count") { c.is_rolled_back = true; }
+  CHECK(verdict_of({a, b, c}).details.ends_with("2 of 3 voters work normally, and none may fail."));
+  CHECK(
+      verdict_of({a, b}).details.ends_with("unknown whether the cluster would survive a failure."));
+}
+
+TEST_CASE_FIXTURE(ThreeReports, "a quorum is lost only once an election is overdue") {
+  c.leader = "";
+  c.leaderless_us = threshold::election_us;
+  c.peers[0].lost = c.peers[1].lost = true;
+  REQUIRE(verdict_of({c}).headline.at(0) ==
+          "c has no quorum: it reaches 1 of 3 voters, so its writes fail.");
+  CHECK(verdict_of({c}).level == Level::bad);
+  CHECK(verdict_of({c}).writes == Writes::unknown);
+  std::vector<MemberReport> reports = {c};
+  SUBCASE("slow elections") { reports[0].election_timeout_us = 5 * one_second; }
+  SUBCASE("a cluster that is forming") { reports[0].term = 1; }
+  SUBCASE("a learner") { reports[0].role = "learner"; }
+  SUBCASE("another voter has a leader") { reports.push_back(b); }
+  SUBCASE("another voter has just lost its leader") {
+    b.leader = "";
+    b.leaderless_us = 100'000;
+    reports.push_back(b);
+    CHECK(headline_of(reports).starts_with("Writes wait for an election."));
+  }
+  CHECK(verdict_of(reports).level == Level::warn);
+  CHECK(diagnose(reports).empty());
 }
 
 TEST_CASE_FIXTURE(ThreeReports, "a starved member is not blamed on its disk or its network") {
@@ -325,6 +394,7 @@ TEST_CASE_FIXTURE(ThreeReports, "a leader must have the highest term, have a quo
 TEST_CASE_FIXTURE(ThreeReports,
                   "refused connections mean an exit unless the member has run since") {
   a.peers[1] = {.id = "c", .silent_us = 100'000, .error = "c:1: Connection refused", .lost = true};
+  b.peers[1].rtt_us.reset();
   c.observed_us = -500'000;
   CHECK(headline_of({a, b, c}) == "c is down. a is the leader.");
   a.peers[1].silent_us = 3 * one_second;

@@ -211,6 +211,11 @@ class ObservedCluster {
     for (std::size_t i = 0; i < cluster_.plan.voters && health.level == diagnosis::Level::ok; ++i) {
       REQUIRE(now() - std::min(members_[i].last_write, members_[i].last_read) < seconds(15));
     }
+    for (const diagnosis::Finding& finding : timeline.findings) {
+      if (finding.ongoing && finding.cause == diagnosis::CauseCode::quorum_lost) {
+        REQUIRE(health.level == diagnosis::Level::bad);
+      }
+    }
     for (const viz::timeline::Incident& incident : timeline.incidents) {
       const Duration from = now() - Duration(observer_us() - incident.from.from_us);
       const Duration to = from + Duration(incident.no_writes_us.value_or(0));

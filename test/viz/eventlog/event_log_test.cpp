@@ -105,6 +105,51 @@ TEST_CASE("a keyframe equals the replay of all events before it") {
   CHECK(health_json(replayed, 0) == health_json(event_log.view(), 0));
 }
 
+TEST_CASE("events that arrive late are no longer missing") {
+  std::uint64_t last = 7;
+  SUBCASE("soon") {}
+  SUBCASE("after the incident has become final") { last = 100; }
+  EventLog event_log;
+  std::int64_t now_us = start_us;
+  const auto deliver = [&](std::uint64_t from, std::uint64_t to) {
+    for (std::uint64_t seq = from; seq <= to; ++seq) {
+      const std::int64_t at_us = start_us + static_cast<std::int64_t>(seq) * second_us;
+      now_us = std::max(now_us, at_us);
+      event_log.add({stored_event({.seq = seq, .hlc_us = at_us})}, now_us);
+      now_us += second_us;
+      event_log.flush_ordered(now_us);
+    }
+    const auto incidents = event_log.timeline(now_us).incidents;
+    return incidents.empty() ? "" : to_text(incidents.front().title);
+  };
+  deliver(1, 1);
+  CHECK(deliver(5, last).starts_with("Three events of node0 are missing."));
+  CHECK(deliver(3, 4).starts_with("One event of node0 is missing."));
+  CHECK(parse(event_log.health_json_at(now_us)).at("counters").at("gaps") == 1);
+  CHECK(deliver(2, 2) == "");
+  CHECK(parse(event_log.health_json_at(now_us)).at("counters").at("gaps") == 0);
+  CHECK(event_log.checker().events() == (last == 7 ? 7 : 97));
+}
+
+TEST_CASE("the headline outlasts a log shipper's backoff, and agrees with its count") {
+  EventLog event_log;
+  const auto headline_after = [&](std::uint64_t seq, std::int64_t delay_us) {
+    const std::int64_t at_us = start_us + static_cast<std::int64_t>(seq) * second_us;
+    const std::string report =
+        R"("id":"node0","follows":"node0","running_us":1,"uptime_us":1,"time_us":)" +
+        std::to_string(at_us);
+    event_log.add({stored_event({.seq = seq, .hlc_us = at_us, .details = report})},
+                  at_us + delay_us);
+    const std::int64_t now_us = at_us + delay_us + second_us / 10;
+    event_log.flush_ordered(now_us);
+    return std::string(
+        parse(event_log.health_json_at(now_us)).at("verdict").at("text").as_string());
+  };
+  CHECK(
+      headline_after(1, 5 * second_us).starts_with("All is well. node0 is the leader · 1 of 1 up"));
+  CHECK(headline_after(2, 20 * second_us).ends_with("from here · 0 of 1 reporting · 0 committed"));
+}
+
 TEST_CASE("a new client receives a keyframe and the last 2,000 events") {
   EventLog event_log;
   fill(event_log, 9000);

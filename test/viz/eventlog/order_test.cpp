@@ -197,7 +197,7 @@ TEST_CASE("a gap in a node's sequence numbers is reported with its exact range")
   CHECK(detector.detect(event_at("node1", 30, start_us)).empty());
   const auto gap_events = detector.detect(event_at("node1", 43, start_us));
   REQUIRE(gap_events.size() == 1);
-  CHECK(gap_events[0].description == "node1: 12 events lost (31 to 42)");
+  CHECK(gap_events[0].description == "node1: 12 events lost or late (31 to 42)");
   CHECK(gap_events[0].dropped->from == 31);
   CHECK(gap_events[0].dropped->to == 42);
   CHECK(parse(to_journal_json(gap_events[0], 3)).at("d").at("to") == 42);
@@ -212,8 +212,8 @@ TEST_CASE("a gap that the node reported itself is not reported again") {
       {.node = "n", .seq = 22, .type = "trace.gap", .details = "\"from\":13,\"to\":20"}));
   const auto gap_events = detector.detect(event_at("n", 22, start_us));
   REQUIRE(gap_events.size() == 2);
-  CHECK(gap_events[0].description == "n: 2 events lost (11 to 12)");
-  CHECK(gap_events[1].description == "n: 1 event lost (21 to 21)");
+  CHECK(gap_events[0].description == "n: 2 events lost or late (11 to 12)");
+  CHECK(gap_events[1].description == "n: 1 event lost or late (21 to 21)");
 }
 
 TEST_CASE("sequence numbers restart at 1 in a new incarnation") {
@@ -221,7 +221,7 @@ TEST_CASE("sequence numbers restart at 1 in a new incarnation") {
   detector.detect(event_at("n", 10, start_us));
   const auto gap_events = detector.detect(stored_event({.node = "n", .incarnation = 2, .seq = 3}));
   REQUIRE(gap_events.size() == 1);
-  CHECK(gap_events[0].description == "n: 2 events lost (1 to 2)");
+  CHECK(gap_events[0].description == "n: 2 events lost or late (1 to 2)");
   CHECK(detector.detect(event_at("n", 12, start_us)).empty());
 }
 

@@ -15,7 +15,7 @@ const TEXT_CHARS_MAX = 1000;
 const EVIDENCE_VIEWS = [
   [/^(expensive-client|failing-client|stalled-watcher|slow-requests)$/, "clients"],
   [/^lease-pileup$/, "leases"], [/^quota-exceeded$/, "space"],
-  [/^(disk-|slow-disk|cpu-|lossy-link|replication-lag|process-paused)/, "metrics"]];
+  [/^(disk-|slow-disk|cpu-|slow-link|lossy-link|replication-lag|process-paused)/, "metrics"]];
 
 /**
  * Replaces the children of `parent` only if they differ, which preserves focus and selection.

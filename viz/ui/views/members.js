@@ -38,7 +38,7 @@ const COLUMNS = [
   { series: "fsync_p99_us", title: "fsync p99", format: formatLatency, floor: 25e3,
     cause: "slow-disk" },
   { series: "rtt_us", title: "Round trip", format: formatLatency, floor: 10e3,
-    cause: "network-partition" },
+    cause: "slow-link" },
   { series: "lag", title: "Lag (entries)", format: formatCount, floor: 100,
     cause: "replication-lag" },
   { series: "requests", title: "Requests/s", format: formatCount, floor: 10 },
