@@ -29,8 +29,8 @@ class Relay(http.server.BaseHTTPRequestHandler):
     def do_POST(self):
         body = self.rfile.read(int(self.headers["Content-Length"])).replace(b'"type":"fault.', b'"type":"hidden.')
         self.server.recording.append(body)
-        self.send_response(harness.request(self.server.vizor_port, "POST", self.path, body,
-                                           headers={"Content-Type": self.headers["Content-Type"]}).status)
+        headers = {name: self.headers[name] for name in ("Content-Type", "User-Agent")}
+        self.send_response(harness.request(self.server.vizor_port, "POST", self.path, body, headers=headers).status)
         self.send_header("Content-Length", "0")
         self.send_header("Connection", "close")
         self.end_headers()
