@@ -127,12 +127,13 @@ Lesson election_lesson() {
                  "followers' election timers.",
                  stop_leader,
                  leader_is_down},
-                {"One follower's timer expires first. It asks the others whether they "
-                 "would vote for it, and then becomes a candidate.",
+                {"One follower's timer expires first. As a pre-candidate, it asks whether the "
+                 "others would vote for it. This pre-vote keeps a node that cannot win from "
+                 "starting a new term, which would depose a working leader.",
                  nullptr,
                  election_started},
-                {"The candidate starts a new term, which has a new color. With its own "
-                 "vote and one more, it has a majority and becomes leader.",
+                {"It wins the pre-vote and becomes a candidate in a new term, which has a new "
+                 "color. With its own vote and one more, it becomes leader.",
                  nullptr,
                  has_new_leader}},
       .question = "One of three nodes is down. How many votes does the next leader need?",
@@ -192,7 +193,8 @@ Lesson partition_lesson() {
                  nullptr,
                  leader_stepped_down},
                 {"The other two nodes are a quorum. They have elected a leader in a new "
-                 "term, and continue without the old one.",
+                 "term. The old leader cannot win a pre-vote, so it stays in its term and will "
+                 "not disrupt them when it returns.",
                  nullptr,
                  has_new_leader}},
       .question = "For a moment two nodes may both act as leader. Can both commit writes?",
