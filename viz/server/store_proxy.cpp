@@ -36,6 +36,7 @@ constexpr std::array store_routes = {
     StoreRoute{"GET", "/v1/top"},
     StoreRoute{"GET", "/v1/login"},
     StoreRoute{"POST", "/v1/login"},
+    StoreRoute{"POST", "/key", true},
     StoreRoute{"POST", "/v1/txn", true},
     StoreRoute{"DELETE", "/v1/leases/*", true},
     StoreRoute{"POST", "/v1/leader/transfer", true},
@@ -120,6 +121,7 @@ http::Response StoreProxy::forward(StoreRequest request, bool uses_own_credentia
   std::size_t chosen = preferred_ % addresses.size();
   bool has_quorum = false;
   bool has_response = false;
+  bool is_misconfigured = false;
   for (std::size_t i = 0, first = chosen; i < addresses.size() && !has_quorum; ++i) {
     const std::size_t index = (first + i) % addresses.size();
     const MemberResult probe =
@@ -130,6 +132,12 @@ http::Response StoreProxy::forward(StoreRequest request, bool uses_own_credentia
     has_quorum = probe && probe->status < 500;
     chosen = probe || (probe.error().is_permanent && !has_response) ? index : chosen;
     has_response = has_response || probe.has_value();
+    is_misconfigured = is_misconfigured || (!probe && probe.error().is_permanent);
+  }
+  // A paused member would execute the write when it resumes, long after the viewer has given up.
+  if (request.is_write && !has_response && !is_misconfigured) {
+    return http::json_error(
+        503, "unavailable", "no member responds; check that the members are running");
   }
   preferred_ = chosen;
   const bool is_stale = !has_quorum && request.has_local_form;

@@ -46,7 +46,8 @@ class StoreProxy {
   // Sends `request` once, so a write is never repeated. Blocks for up to half a minute. The header
   // X-Graftd-Served-By marks a member's response, and X-Graftd-Stale a read without a quorum.
   // /v1/top goes to all members, and yields {"members":{"NAME":RESPONSE}}. vizor's own errors are
-  // 404 `no_store`, 403 `certificate_required` and 502 `cluster_unavailable`.
+  // 404 `no_store`, 403 `certificate_required`, 502 `cluster_unavailable`, and 503 `unavailable`
+  // for a write that was not sent.
   http::Response forward(StoreRequest request, bool uses_own_credentials);
 
  private:
