@@ -254,6 +254,7 @@ ingest::FaultChange ClusterView::resolve_addresses(ingest::FaultChange fault) co
   for (const auto& [name, node] : nodes_) {
     for (const std::string& address : {node.http_address, node.raft_address}) {
       std::replace(fault.nodes.begin(), fault.nodes.end(), address, name);
+      replace_address(fault.peer, address, name);
       replace_address(fault.description, address, name);
     }
   }

@@ -153,6 +153,7 @@ json::object fault_json(const ingest::FaultChange& fault) {
   return {{"id", string_value(fault.id)},
           {"kind", string_value(fault.kind)},
           {"nodes", to_json_array(fault.nodes, string_value)},
+          {"peer", string_value(fault.peer)},
           {"text", string_value(fault.description)}};
 }
 

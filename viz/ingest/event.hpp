@@ -51,6 +51,7 @@ struct FaultChange {
   std::string kind;                // For example "partition" or "disk-full".
   std::string description;         // Human-readable, for example "node2 partitioned".
   std::vector<std::string> nodes;  // The affected nodes; empty if unknown.
+  std::string peer{};              // The other end of the affected link; empty for all links.
 };
 
 // What one node's hashicorp/raft log line reveals about another node (the peer), for example that

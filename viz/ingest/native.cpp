@@ -135,8 +135,11 @@ void record_change(const MessageEvent& message, StoredEvent& event) {
 }
 
 void record_change(const FaultEvent& fault, StoredEvent& event) {
-  event.fault =
-      FaultChange{.begins = fault.begins, .id = fault.id, .kind = fault.kind, .nodes = fault.nodes};
+  event.fault = FaultChange{.begins = fault.begins,
+                            .id = fault.id,
+                            .kind = fault.kind,
+                            .nodes = fault.nodes,
+                            .peer = fault.peer};
   // The event may come from `graftd chaos` and not from the affected node.
   if (fault.nodes.empty() && event.node != "chaos") {
     event.fault->nodes.push_back(event.node);
