@@ -14,7 +14,7 @@ cmake --build --preset release --target graftd | tail -n 1
   echo 'screenshots: the font Inter is missing, so another is used; apt-get install fonts-inter' >&2
 test/ui/run.sh --install
 mkdir -p build/ui
-PYTHONPATH=test/e2e python3 test/ui/screenshots.py build/ui
+node test/ui/browser/screenshots.mjs build/ui
 
 # The browser tests leave the other screenshots in build/ui.
 test/ui/run.sh console lessons

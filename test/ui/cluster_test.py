@@ -7,10 +7,10 @@ import tempfile
 import unittest
 
 import harness
-import screenshots
 from harness import Cluster, Vizor
 
 RUN = os.path.join(harness.REPOSITORY, "test", "ui", "browser", "run.mjs")
+SCREENSHOTS = os.path.join(os.path.dirname(RUN), "screenshots.mjs")
 
 
 class WebUi(unittest.TestCase):
@@ -34,12 +34,12 @@ class WebUi(unittest.TestCase):
 
     def test_the_readme_screenshots_can_be_regenerated(self):
         with tempfile.TemporaryDirectory() as directory:
-            screenshots.capture(directory)
-            for name in screenshots.IMAGES:
+            subprocess.run(["node", SCREENSHOTS, directory], stdin=subprocess.DEVNULL, timeout=180, check=True)
+            for name in ("page.png", "page-dark.png"):
                 with open(os.path.join(directory, name), "rb") as file:
                     header = file.read(24)
                 self.assertEqual(header[:8], b"\x89PNG\r\n\x1a\n")
                 width, height = struct.unpack("!II", header[16:])
-                # The image must be large enough for the headline and the whole incident below it.
-                self.assertEqual(width, 1824)
+                # The image must be large enough for the whole overview.
+                self.assertEqual(width, 1800)
                 self.assertGreater(height, 1000)

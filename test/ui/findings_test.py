@@ -122,7 +122,7 @@ class Findings(unittest.TestCase):
         self.delay_fsync(self.followers[1], 600_000)
         self.expect("slow-disk", self.followers, "has a slow disk")
         self.capture("slow-followers")
-        self.assertEqual(sorted(self.view()["badges"]), ["follower", "follower", "leader"])
+        self.assertEqual(sorted(self.view()["roles"]), ["follower", "follower", "leader"])
         self.assertIn(f"warning [slow-disk]: {self.followers[0].id} has a slow disk",
                       self.cluster.client("status").stdout.decode())
         recording = pathlib.Path(self.cluster.directory, "run.ndjson")
@@ -156,7 +156,7 @@ class Findings(unittest.TestCase):
         self.start()
         self.leader.kill()
         view = wait_until("the failover", lambda: (view := self.view()) and
-                          {"down", "leader"} <= set(view["badges"]) and view)
+                          {"down", "leader"} <= set(view["roles"]) and view)
         leaders = [row[0] for row in view["rows"] if "leader" in row[0]]
         self.assertEqual(len(leaders), 1, view["rows"])
         self.assertNotIn(self.leader.id, leaders[0])

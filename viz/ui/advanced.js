@@ -15,13 +15,12 @@ import { formatCount } from "./core/time.js";
 import { readHash } from "./core/url.js";
 import { isAdvanced, VIEWS } from "./core/view_registry.js";
 import { createFrame } from "./views/advanced_frame.js";
-import { ChaosView } from "./views/chaos.js";
 import { ClusterView } from "./views/cluster.js";
+import { ControlsView } from "./views/controls.js";
 import { copyText } from "./views/copy.js";
 import { summarizeCursor } from "./views/cursor_summary.js";
 import { EventsView } from "./views/events.js";
 import { ExportView } from "./views/export.js";
-import { FaultsView } from "./views/faults.js";
 import { ChecksView, StatusLineView } from "./views/health_details.js";
 import { HelpView } from "./views/help.js";
 import { InspectorView } from "./views/inspector.js";
@@ -40,8 +39,7 @@ byId("main").append(createFrame());
 const statusLine = defineView("vizor-verdict", StatusLineView);
 const cluster = defineView("vizor-cluster", ClusterView);
 const checks = defineView("vizor-checks", ChecksView);
-const faults = defineView("vizor-faults", FaultsView);
-const chaos = defineView("vizor-chaos", ChaosView);
+const controls = defineView("vizor-controls", ControlsView);
 const inspector = defineView("vizor-inspector", InspectorView);
 const grid = defineView("vizor-grid", LogGridView);
 const spacetime = defineView("vizor-spacetime", SpaceTimeView);
@@ -65,7 +63,7 @@ findBox.after(keyButton("N", "‹"), keyButton("n", "›"));
  * @type {{draw: (store: import("./core/store.js").Store, now: number) => void}[][]}
  */
 const parts = [
-  [statusLine, events], [spacetime], [cluster, checks, chaos, faults],
+  [statusLine, events], [spacetime], [cluster, controls, checks],
   [inspector, grid, lessons, metrics, scrub],
 ];
 const drawPart = (/** @type {typeof parts[0]} */ part) =>
@@ -113,14 +111,14 @@ function publishCursor() {
 /** Redraws ages and rates if nothing was drawn since the last tick. */
 function drawAges() {
   if (!drawn && !isHidden()) {
-    [statusLine, cluster, metrics].forEach((view) => view.draw(store, Date.now()));
+    [statusLine, cluster, controls, metrics].forEach((view) => view.draw(store, Date.now()));
   }
   drawn = false;
 }
 
 function drawControls() {
   const paused = store.paused !== null;
-  setText(byId("pause"), paused ? "Resume" : "Pause");
+  setText(byId("pause"), paused ? "Unfreeze" : "Freeze");
   setAttribute(byId("pause"), "aria-pressed", paused);
   const unseen = store.newRows;
   const followText = unseen > 0 ? `${formatCount(unseen)} new · follow live` : "follow live";
@@ -280,7 +278,7 @@ const ACTIONS = {
   a: () => spacetime.pan(-0.2),
   d: () => spacetime.pan(0.2),
   f: () => spacetime.fit(),
-  g: () => spacetime.toggleAxis(),
+  g: () => spacetime.toggleMode(),
   x: () => exporter.toggle(store, buildHash(false)),
   P: () => {
     document.body.classList.toggle("presenter");
@@ -322,7 +320,8 @@ filterBox.addEventListener("input", applyTypedFilter);
 filterBox.addEventListener("keydown", (event) => {
   if (event.key === "Enter") filterBox.blur();
 });
-cluster.onSelect = toggleNodeFilter;
+cluster.onSelect = controls.onSelect = toggleNodeFilter;
+controls.onAction = () => handleKey("l");
 spacetime.onSelect = selectEvent;
 scrub.onSelect = (/** @type {number} */ n) => void jump(n);
 for (const view of [grid, spacetime, metrics]) view.onMove = () => store.changed();

@@ -59,7 +59,7 @@ import { DetailLinksView } from "./views/detail_links.js";
 import { copyText } from "./views/copy.js";
 import { EmptyStateView } from "./views/empty_state.js";
 import { FindingsView } from "./views/findings.js";
-import { legendDialog, lessonsDialog } from "./views/guide.js";
+import { legendDialog } from "./views/guide.js";
 import { IncidentsView } from "./views/incident.js";
 import { HealthView } from "./views/health.js";
 import { LeaderTimelineView } from "./views/leader_timeline.js";
@@ -73,14 +73,15 @@ const TICK_MS = 1000;
 const ANNOUNCE_EVERY_MS = 1000;
 const PLAY_STEP_MS = 1800;
 const URL_DEBOUNCE_MS = 200;
-const CACHE_KEY = "graftd-story";
+/** The lessons show another cluster at another path. */
+const CACHE_KEY = `graftd-story ${location.pathname}`;
 const CACHE_CHARS_MAX = 200_000;
 /** The cache only bridges a reload. An older state would be mistaken for the present. */
 const CACHE_AGE_MS_MAX = 5000;
 const EMPTY_SUMMARY = { at: 0, level: "", title: [["Nothing has happened here yet."]],
   likely: false,
   facts: ["vizor shows what happens in a Raft cluster: which node is leader, since when, and " +
-    "why. Three ways to start:"], members: [], states: [], votes: [], member: "" };
+    "why. Three ways to start:"], members: [], states: [] };
 
 /**
  * The headline for each connection phase while there is no cluster to show.
@@ -111,7 +112,16 @@ byId("story").append(findingsView, membersView, leadersView, columns, fileInput)
 
 // ---- drawing ----
 
-let [announced, announcedAt, drawScheduled, lessonsOpened] = ["", 0, false, false];
+let [announced, announcedAt, drawScheduled] = ["", 0, false];
+adoptStartupToken();
+/** True until vizor has said which view a URL without a fragment opens. */
+let awaitsDefaultView = location.hash === "";
+
+/** Returns the view that a URL without a fragment opens, or "" for the home view. */
+function defaultView() {
+  if (timeline.hasLessons) return "lesson";
+  return timeline.isDemo ? "overview" : "";
+}
 
 /** Announces a changed headline to screen readers, at most once per ANNOUNCE_EVERY_MS. */
 function announce() {
@@ -123,11 +133,14 @@ function announce() {
 
 function draw() {
   drawScheduled = false;
-  if (timeline.hasLessons && !lessonsOpened) {
-    byId("tabs").querySelector('[data-view="lesson"]')?.removeAttribute("hidden");
-    if (location.hash === "") location.hash = "view=lesson";
+  if (awaitsDefaultView && defaultView() !== "") {
+    awaitsDefaultView = false;
+    if (location.hash === "") location.replace(`#view=${defaultView()}`);
   }
-  lessonsOpened ||= timeline.hasLessons;
+  if (timeline.hasLessons) {
+    byId("tabs").querySelector('[data-view="lesson"]')?.removeAttribute("hidden");
+    byId("back").hidden = !location.pathname.endsWith("/lessons/");
+  }
   const showsArchive = timeline.hasArchive && timeline.source === "";
   setAttribute(document.body, "data-archive", showsArchive || null);
   if (showsArchive && !/^#view=(keys|space)\b/.test(location.hash)) location.replace("#view=keys");
@@ -141,8 +154,10 @@ function draw() {
   storeConsole.show(storeView || "", timeline);
   healthView.draw(isEmpty ? EMPTY_SUMMARY : summary,
     PLACEHOLDERS[phase.name] ?? "Waiting for vizor");
+  healthView.drawIncident(timeline.incidents.find(({ from }) => from <= (summary?.at || Infinity)));
   statusBar.draw(timeline);
   if (level !== "story") return;
+  healthView.faults.draw(timeline.live && !summary?.at ? store.latest?.faults : []);
   if (isEmpty && !emptyState.isConnected) byId("story").append(emptyState);
   emptyState.hidden = !isEmpty;
   columns.hidden = summary === null;
@@ -173,7 +188,8 @@ function writeUrl() {
   const { selectedId, stepIndex } = timeline;
   const fields =
     new URLSearchParams({ story: selectedId, ...(stepIndex >= 0 && { row: String(stepIndex) }) });
-  const hash = selectedId === "" ? "" : `#${fields.toString().replaceAll("%2F", "/")}`;
+  const home = defaultView() === "" ? "" : "#story";
+  const hash = selectedId === "" ? home : `#${fields.toString().replaceAll("%2F", "/")}`;
   if (levelOf(location.hash) !== "story" || hash === location.hash) return;
   history.replaceState(null, "", hash || location.pathname);
 }
@@ -256,13 +272,20 @@ async function openFiles(files) {
   timeline.onChange();
 }
 
+function openLessons() {
+  if (embeddedLog) {
+    timeline.notice = "An exported file has no lessons. Run graftd vizor lessons.";
+    timeline.onChange();
+  } else location.assign(timeline.hasLessons ? "#view=lesson" : "lessons/#view=lesson");
+}
+
 /**
  * The shortcuts that work in both the home view and the advanced views.
  * @type {Record<string, () => void>}
  */
 const SHARED_ACTIONS = {
   o: () => fileInput.click(),
-  L: () => (timeline.hasLessons ? (location.hash = "view=lesson") : showDialog(lessonsDialog)),
+  L: openLessons,
   t: () => {
     cycleTheme();
     timeline.onChange();

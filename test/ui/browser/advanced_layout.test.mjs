@@ -74,7 +74,7 @@ test("toolbars fit on one row, and the overview truncates no event description",
       }
       const texts = await until("fill the table", async () => {
         const shown = (await rowsOf(page)).map((row) => row.text);
-        return shown.length > 15 && shown;
+        return shown.length > 5 && shown;
       });
       assert.deepEqual(texts.filter((text) => text.endsWith("…")), [], `${width} px`);
     }

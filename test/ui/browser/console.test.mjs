@@ -166,7 +166,8 @@ test("the views that lack events say how to turn them on, and that works", { ski
     cluster.spawn(old.spawnargs.slice(1), env);
   }
   await see(page, /Causality\s+holds/, "vizor-checks");
-  await go(page, "view=time");
+  await go(page, "view=overview");
+  await page.click("text=all by time");
   await see(page, /[1-9]\d* (messages|heartbeats)/, "vizor-spacetime");
   await page.locator("#sampled").waitFor({ state: "hidden" });
 });

@@ -48,9 +48,14 @@ export async function waitForLeader(page, accept = () => true, timeoutMs = 15_00
  * Waits until the text of an element matches `pattern`. Panels are drawn in turn, so one panel can
  * be up to date before another.
  */
-export function waitForText(page, selector, pattern) {
-  return until(`show ${pattern} in ${selector}`, async () =>
-    pattern.test(await page.textContent(selector)));
+export async function waitForText(page, selector, pattern, timeoutMs) {
+  let text = "";
+  await until(`show ${pattern} in ${selector}`, async () => {
+    text = await page.textContent(selector);
+    return pattern.test(text);
+  }, timeoutMs).catch((error) => {
+    throw new Error(`${error.message}; it shows: ${text.slice(0, 600)}`);
+  });
 }
 
 /** Returns the one-line health summary of the advanced views. */
@@ -68,7 +73,7 @@ export function rowsOf(page) {
         const text = (selector) => row.querySelector(selector)?.textContent ?? "";
         return {
           n: Number(row.dataset.n), top: box.top, height: box.height,
-          text: text(".text"), node: text(".node"), details: text(".details"), flag: text(".flag"),
+          text: text(".text"), node: text(".node"), flag: text(".flag"),
           selected: row.getAttribute("aria-selected") === "true",
         };
       })

@@ -140,7 +140,7 @@ test("pausing freezes the view, counts new events and loses none", async () => {
   await withFakeCluster(async ({ vizor, cluster, page }) => {
     const [before, shown] = [await healthOf(page), await newestRow(page)];
     await page.keyboard.press("Space");
-    await until("pause", async () => (await page.textContent("#pause")) === "Resume");
+    await until("pause", async () => (await page.textContent("#pause")) === "Unfreeze");
     cluster.write("later", "x");
     const [events, state] = cluster.drain();
     vizor.push(events, state);
@@ -148,7 +148,7 @@ test("pausing freezes the view, counts new events and loses none", async () => {
       (await page.textContent("#follow")) === `${events.length} new · follow live`);
     assert.equal(await healthOf(page), before);
     assert.equal((await newestRow(page)).n, shown.n);
-    await waitForText(page, "#pause-note", /^paused at .*; now: node0 leads/);
+    await waitForText(page, "#pause-note", /^frozen at .*; now: node0 leads/);
     await page.keyboard.press("l");
     await until("follow again", async () => (await healthOf(page)) === state.verdict.text);
     assert.equal((await newestRow(page)).n, vizor.events.length - 1);
@@ -159,7 +159,7 @@ test("scrolling up pauses, j and k select, Enter opens and Escape closes", async
   await withFakeCluster(async ({ vizor, page }) => {
     await page.hover(".scroller");
     await page.mouse.wheel(0, -300);
-    await until("pause", async () => (await page.textContent("#pause")) === "Resume");
+    await until("pause", async () => (await page.textContent("#pause")) === "Unfreeze");
     await page.keyboard.press("End");
     await page.keyboard.press("k");
     await page.keyboard.press("Enter");
@@ -185,7 +185,7 @@ test("scrolling up pauses, j and k select, Enter opens and Escape closes", async
 test("scrolling while paused redraws only the table", async () => {
   await withFakeCluster(async ({ page }) => {
     await page.keyboard.press("Space");
-    await until("pause", async () => (await page.textContent("#pause")) === "Resume");
+    await until("pause", async () => (await page.textContent("#pause")) === "Unfreeze");
     await page.hover(".scroller");
     const { n: last } = await newestRow(page);
     // Count canvas repaints. The timeline's canvas is repainted whenever all views are drawn.
@@ -352,8 +352,8 @@ test("keys work as soon as the document has loaded", async () => {
       }
     }));
     await page.goto(url + OVERVIEW);
-    await until("show the log", async () =>
-      (await page.getAttribute("body", "data-view")) === "log");
+    await until("show the metrics", async () =>
+      (await page.getAttribute("body", "data-view")) === "metrics");
     assert.equal(await page.evaluate(() => document.documentElement.dataset.theme), "light");
     await page.evaluate(() => localStorage.clear());
     await page.close();

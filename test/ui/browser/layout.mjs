@@ -47,9 +47,7 @@ export function layoutProblems() {
   while (walker.nextNode()) {
     const element = walker.currentNode.parentElement;
     const text = walker.currentNode.textContent.trim();
-    // Fields next to an event's description use the remaining space and may be clipped, because the
-    // event details show them in full.
-    if (text === "" || element.closest(".unseen, .details, .place, option, script, [hidden]") ||
+    if (text === "" || element.closest(".unseen, option, script, [hidden]") ||
       !element.checkVisibility({ opacityProperty: true, visibilityProperty: true })) continue;
     if (element.scrollWidth > element.clientWidth + 1 && element.clientWidth > 0 &&
       getComputedStyle(element).textOverflow === "ellipsis") problems.add(`clipped: ${text}`);

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { axeViolations } from "./axe.mjs";
 import { ARTIFACTS } from "./browser.mjs";
+import { press, write } from "./demo.mjs";
 import { newTab } from "./fixtures.mjs";
 import { until, waitForText } from "./helpers.mjs";
 import { layoutProblems } from "./layout.mjs";
@@ -54,6 +55,7 @@ test("a user completes a lesson, answers its quiz and continues to the next", { 
     await playStep(page, "Stop the leader", 1);
     assert.equal(await page.locator('.ring-node[data-alive="stopped"]').count(), 1);
     await playStep(page, "Next step", 2);
+    assert.match(await page.textContent(".caption"), /pre-vote/);
     assert.equal(await page.isVisible(".replies"), false);
     await playStep(page, "Next step", 3);
     assert.equal(await page.locator('.ring-node[data-role="leader"][data-alive="up"]').count(), 1);
@@ -101,13 +103,13 @@ test("the log shows each step of a write and stays there, also when going back",
 
 test("a user can control the cluster freely, and close and reopen the lessons", { skip }, async () => {
   await withLessons(async ({ page }) => {
-    await page.selectOption("vizor-learn select", "node1");
-    await page.click(".free >> text=Stop");
-    await waitForText(page, ".free", /node1 is down/);
-    await page.click(".free >> text=Add a node");
-    await waitForText(page, ".free", /node3 joins/);
-    await until("list the new node", async () =>
-      (await page.locator(".free option").count()) === 4);
+    assert.match(await write(page, "color", "green"), /committed/);
+    await press(page, "Kill", "node1");
+    await waitForText(page, "#outcome", /node1 is down/);
+    await press(page, "Add a node");
+    await waitForText(page, "#outcome", /node3 joins/);
+    await page.waitForSelector('.nodes [data-member="node3"]');
+    for (const name of ["Restart", "Pause", "Resume", "Isolate", "Clear"]) await press(page, name, "node1");
     await page.click('#tabs [data-view="story"]');
     await page.waitForSelector("vizor-learn", { state: "hidden" });
     await page.keyboard.press("L");

@@ -94,10 +94,9 @@ const CASES = [
   ["overview", ["[", "ArrowLeft", "ArrowLeft"]],
   ["nodes", ["2", "[", "c", "k", "k", "k"]],
   ["flat", ["2", "v", "h", "[", "j", "Enter"]],
-  ["time", ["3", "[", "w", "w", "d", "C"]],
-  ["log", ["4", "["]],
-  ["faults", ["5", "Shift+ArrowLeft"]],
-  ["metrics", ["7", "[", "["]],
+  ["time", ["[", "w", "w", "d", "C"]],
+  ["notable", ["Shift+ArrowLeft"]],
+  ["metrics", ["4", "[", "["]],
 ];
 
 test("U16: a link reproduces the view in a new tab", async () => {

@@ -55,7 +55,7 @@ test("the visible rows stay in place when earlier events arrive during scrolling
     });
     await page.hover(".scroller");
     await page.mouse.wheel(0, -22);
-    await until("pause", async () => /paused/.test(await page.textContent("#pause-note")));
+    await until("pause", async () => /frozen/.test(await page.textContent("#pause-note")));
     vizor.fetched.length = 0;
     const rowCount = async () => (await page.textContent("#events-summary")).split(" ")[0];
     const before = await rowCount();

@@ -10,6 +10,7 @@ import { test } from "node:test";
 import { ROWS_MAX } from "../../../viz/ui/core/journal.js";
 import { recordedText } from "../recorded.mjs";
 import { ARTIFACTS, OVERVIEW } from "./browser.mjs";
+import { press } from "./demo.mjs";
 import { newTab } from "./fixtures.mjs";
 import { until, waitForLeader, waitForText } from "./helpers.mjs";
 import {
@@ -150,7 +151,7 @@ test("the home view shows the last log entries of a cluster that has long been i
     await vizor.ingest(lines.join("\n"));
     await until("store the events", async () => (await vizor.getJson("/api/status")).journal.next >= 6000);
     const { page } = await newTab(vizor.url);
-    await waitForText(page, '[data-closer="log"]', /last entry/);
+    await waitForText(page, '[data-closer="overview"]', /last entry/);
     await until("draw the thumbnail", async () => (await page.locator(".squares rect").count()) === 6);
     await page.close();
   } finally {
@@ -160,15 +161,14 @@ test("the home view shows the last log entries of a cluster that has long been i
 
 test("vizor rejects commands unless it runs with -allow-chaos", { skip }, async () => {
   await withReplay(async ({ page, vizor }) => {
-    assert.equal(await page.isHidden("vizor-chaos"), true);
+    assert.equal(await page.locator("[data-do]:visible").count(), 0);
     const response = await fetch(`${vizor.url}api/command`, { method: "POST", body: "{}" });
     assert.equal(response.status, 403);
     assert.match((await response.json()).error.message, /start vizor with -allow-chaos/);
   });
 });
 
-// Starts a vizor with -allow-chaos and a one-node cluster, and calls `run` with a tab on the faults
-// view.
+// Starts a vizor with -allow-chaos and a one-node cluster, and calls `run` with a tab on the overview.
 async function withChaos(run) {
   const directory = await temporaryDirectory();
   const vizor = await Vizor.start(["serve", "-allow-chaos", "-assets", UI_DIR]);
@@ -179,8 +179,7 @@ async function withChaos(run) {
   const tab = await newTab(vizor.url + OVERVIEW);
   try {
     await waitForLeader(tab.page, (name) => name === "n0", 30_000);
-    await tab.page.click('.menu [data-view="faults"]');
-    await run({ page: tab.page, node, http });
+    await run({ page: tab.page, node });
     assert.deepEqual(await tab.problems(), []);
   } finally {
     await tab.page.close();
@@ -190,36 +189,30 @@ async function withChaos(run) {
   }
 }
 
-const waitForOutput = (page, pattern) => waitForText(page, "vizor-chaos pre", pattern);
+const waitForOutput = (page, pattern) => waitForText(page, "#outcome", pattern);
 
 const aliveOf = (page) => page.getAttribute('[data-node="n0"]', "data-alive");
 
 test("the UI can pause, isolate and kill a node", { skip }, async () => {
-  await withChaos(async ({ page, node, http }) => {
-    await page.click('[data-do="pause"]');
-    await waitForOutput(page,
-      new RegExp(`^\\$ graftd chaos pause -on node:127.0.0.1:${http}\npaused node`));
-    await until("show the node as silent", async () => (await aliveOf(page)) === "silent");
-    await page.click('[data-do="resume"]');
-    await waitForOutput(page, /resumed node/);
+  await withChaos(async ({ page, node }) => {
+    await waitForText(page, "vizor-controls", /Start vizor with -allow-writes to write keys, or/);
+    await press(page, "Pause", "n0");
+    await waitForOutput(page, /^\$ graftd chaos pause /);
+    await until("show the node as paused", async () => (await aliveOf(page)) === "paused");
+    await press(page, "Resume", "n0");
     await until("show the node as up", async () => (await aliveOf(page)) === "up");
 
-    await page.click('[data-do="isolate"]');
-    await waitForOutput(page,
-      new RegExp(`^\\$ graftd chaos isolate -on node:127.0.0.1:${http}\nfault `));
-    const faults = () => page.textContent("#faults");
-    await until("show the fault", async () => (await faults()) !== "");
-    await page.click('[data-do="clear"]');
-    await waitForOutput(page, /all faults in node 127.0.0.1:\d+ ended/);
-    await until("show no fault", async () => (await faults()) === "");
+    await press(page, "Isolate", "n0");
+    await waitForOutput(page, /^\$ graftd chaos isolate /);
+    await waitForText(page, "#faults", /n0/);
+    await press(page, "Clear", "n0");
+    await waitForText(page, "#faults", /^$/);
     await page.screenshot({ path: join(ARTIFACTS, "chaos.png") });
 
-    await page.click('[data-do="cut"]');
-    await waitForOutput(page, /^cut requires the name of another node as peer$/);
     const exited = once(node, "exit");
-    await page.click('[data-do="kill"]');
-    await waitForOutput(page,
-      new RegExp(`^\\$ graftd chaos kill -on node:127.0.0.1:${http}\nkilled node`));
+    await press(page, "Kill", "n0");
+    // Only a demo can restart its nodes.
+    await page.waitForSelector('[data-do="kill"]:disabled');
     assert.deepEqual(await exited, [null, "SIGKILL"]);
   });
 });

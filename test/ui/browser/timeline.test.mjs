@@ -71,9 +71,9 @@ test("all text is readable at every width and in every state, even with a wide f
   }
 });
 
-// Runs in the browser. Returns the words in the headline and node labels that break across lines.
+// Runs in the browser. Returns the words in the headline that break across lines.
 function brokenWords() {
-  return [...document.querySelectorAll("#headline .say, .seat b, .seat small")].flatMap((box) => {
+  return [...document.querySelectorAll("#headline .say")].flatMap((box) => {
     const [text] = box.childNodes;
     return [...(text?.data ?? "").matchAll(/[^\s-]+/g)].filter(({ 0: word, index }) => {
       const range = document.createRange();
@@ -89,10 +89,6 @@ test("with dozens of nodes down only a few are named, and no word breaks at any 
     const leader = await page.getAttribute("#headline", "data-leader");
     assert.equal(await headline(page),
       `node12, node13, node14 and 22 others are down. ${leader} is the leader.`);
-    const seats = await page.locator(".seat b").allInnerTexts();
-    assert.deepEqual(seats, [leader, ...[12, 13, 14, 15, 16, 17].map((at) => `node${at}`),
-      "19 others", "34 follow"]);
-    assert.equal(await page.getAttribute(".is-leader", "data-member"), leader);
     for (const [width, height] of WIDTHS) {
       await page.setViewportSize({ width, height });
       assert.deepEqual(await page.evaluate(brokenWords), [], `${width} px`);
@@ -203,19 +199,13 @@ test("a link in a step opens its evidence event, and Back returns to the timelin
     await page.click('#tabs [data-view="story"]');
     await until("return to the timeline", async () => page.isVisible(".open-incident"));
     await until("keep the headline", async () => (await headline(page)) === "the evidence link.");
-    await page.click('[data-closer="log"]');
+    await page.click('[data-closer="overview"]');
     await until("show the log", async () => page.isVisible("vizor-grid"));
   }, { events: true });
 });
 
-test("an unknown role is not red, and an old cached state is not shown", async () => {
-  const timeline = structuredClone(idle);
-  timeline.now.states[0] = { role: "unknown" };
-  timeline.now.states[2] = { role: "down" };
-  await withTimeline(timeline, async ({ vizor, page }) => {
-    const color = (hasText) => page.locator(".seat small", { hasText })
-      .evaluate((label) => getComputedStyle(label).color);
-    assert.notEqual(await color("unknown"), await color("down"));
+test("an old cached state is not shown", async () => {
+  await withTimeline(idle, async ({ vizor, page }) => {
     assert.equal(await page.isVisible('[data-closer="metrics"]'), true);
     await page.addInitScript("{ const now = Date.now; Date.now = () => now() + 60_000; }");
     vizor.unresponsive = true;
@@ -333,7 +323,6 @@ test("hostile strings in the timeline are shown as plain text", async () => {
 
 test("nothing is animated when the user prefers reduced motion", async () => {
   await withTimeline(idle, async ({ page }) => {
-    assert.ok(await page.locator(".pulse").count() > 0);
     await page.emulateMedia({ reducedMotion: "reduce" });
     const moving = await page.evaluate(() => document.getAnimations().length);
     assert.equal(moving, 0);

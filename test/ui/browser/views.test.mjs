@@ -19,20 +19,19 @@ test("a link restores the cursor position in every view", async () => {
     await waitForText(page, "#verdict-text", /^node1 leads term 3 · 5 of 5 up · 18 committed/);
     const rows = page.locator("vizor-grid tbody tr");
     await until("show the logs at the cursor", async () =>
-      /node0[^]*2\s+2\s+2\s*$/.test((await rows.allInnerTexts())[0]));
+      /node0[^]*T2\sk3=v3\s+T2\sk4=v4\s*$/.test((await rows.allInnerTexts())[0]));
     assert.equal(await rows.count(), 5);
     await page.screenshot({ path: join(ARTIFACTS, "overview-dark.png") });
-    for (const [key, name] of [["3", "time"], ["4", "log"], ["5", "faults"], ["6", "checks"],
-      ["7", "metrics"]]) {
+    for (const [key, name] of [["3", "checks"], ["4", "metrics"]]) {
       await page.keyboard.press(key);
       await page.waitForTimeout(700);
       await page.screenshot({ path: join(ARTIFACTS, `${name}-dark.png`) });
     }
-    await page.keyboard.press("4");
+    await until("put the view in the URL", () => page.evaluate(() =>
+      location.hash.startsWith("#at=node0/1/1051&n=2420&view=metrics")));
+    await page.keyboard.press("1");
     await until("show the lost entries", async () =>
       /Entries 15 to 17 of term 2 lost/.test(await page.innerText("vizor-grid")));
-    await until("put the view in the URL", () => page.evaluate(() =>
-      location.hash.startsWith("#at=node0/1/1051&n=2420&view=log")));
   }, { hash: "#at=node0/1/1051&n=2420", colorScheme: "dark" });
 });
 

@@ -7,6 +7,7 @@ import { ClusterModel } from "../../../viz/ui/core/model.js";
 import { reduce } from "../../../viz/ui/core/reduce.js";
 import { stateOf } from "../../../viz/ui/core/replay.js";
 import { EntryTree } from "../../../viz/ui/core/tree.js";
+import { faultLabels } from "../../../viz/ui/views/fault_chips.js";
 import { clientState, event } from "./support.mjs";
 
 const start = (n, node, host) => event(n, { node, type: "node.start", text: `${node} starts`,
@@ -58,4 +59,20 @@ test("a fault reported twice is one band, from the first begin to the first end"
   const { faults } = buildScene({ ...client, paused: null }, journal.timeAt(0), journal.timeAt(5),
     ["n1", "n2"]);
   assert.deepEqual(faults.map((band) => [band.fromN, band.toN]), [[2, 4]]);
+});
+
+test("a kill cuts no link, and a restart ends the faults of that node", () => {
+  const model = new ClusterModel(new EntryTree());
+  [start(0, "n1", "a"), start(1, "n2", "b"), fault(2, "chaos", "begin", "kill", { node: "n2" }, "k")]
+    .forEach((one) => model.apply(one));
+  assert.deepEqual(model.faultyLinks(), []);
+  [byNode(3, "begin"), start(4, "n2", "b")].forEach((one) => model.apply(one));
+  assert.equal(model.faults.size, 0);
+});
+
+test("the faults of a split share a label, unlike a link that one side has cut", () => {
+  const cuts = (...links) => links.map(([node, peer]) =>
+    ({ id: "1", kind: "partition", nodes: [node], peer, text: `${node} from ${peer}` }));
+  assert.deepEqual(faultLabels(cuts("ab", "ac", "ba", "ca")), ["split: a | b, c"]);
+  assert.deepEqual(faultLabels(cuts("ab", "ac")), ["a from b", "a from c"]);
 });

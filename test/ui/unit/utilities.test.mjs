@@ -22,8 +22,8 @@ test("a link encodes the cursor, view and filter, and omits default values", () 
   const link = { filter: 'node:"a b" term>=3 & ü #', view: "events", mode: "flat",
     at: "a/b ü#&/1/163", ordinal: 77, viewState: [1, 0, -66, 700000, 1795750104905874, 0, 12] };
   assert.deepEqual(readHash(writeHash(link)), link);
-  assert.deepEqual(readHash(writeHash({ ...DEFAULTS, view: "time" })),
-    { ...DEFAULTS, view: "time" });
+  assert.deepEqual(readHash(writeHash({ ...DEFAULTS, view: "checks" })),
+    { ...DEFAULTS, view: "checks" });
   assert.match(writeHash({ ...DEFAULTS, at: "n4/1/163", ordinal: 9 }), /^#at=n4\/1\/163&n=9&z=0$/);
   assert.deepEqual(readHash("#z=1_x_NaN_1e999").viewState, [1, 0, 0, Infinity]);
   assert.equal(writeHash(DEFAULTS), "#view=overview");

@@ -51,10 +51,13 @@ export class ApiError extends Error {
   /**
    * @param {string} code
    * @param {string} message
+   * @param {number} [status] The HTTP status, if there was a response.
    */
-  constructor(code, message) {
+  constructor(code, message, status = 0) {
     super(message);
     this.code = code;
+    /** True if the request has certainly had no effect. */
+    this.isRefusal = (status >= 400 && status < 500) || status === 503 || status === 507;
   }
 }
 
@@ -97,7 +100,9 @@ export async function call(method, path, query = {}, body = "") {
         : ", so the change may or may not have been made"));
   });
   const result = parseResponse((await response.text()).trim() || "{}");
-  if (!response.ok) throw new ApiError(result.error?.code ?? "", result.error?.message ?? "");
+  if (!response.ok) {
+    throw new ApiError(result.error?.code ?? "", result.error?.message ?? "", response.status);
+  }
   session.isStale ||= response.headers.has("X-Graftd-Stale");
   return result;
 }

@@ -10,6 +10,9 @@ const CHAIN_MAX = 64;
 const EFFECTS_MAX = 50;
 const EFFECTS_SEARCH_MAX = 4000;
 const HEARTBEATS_MAX = 8192;
+const PROBE_KINDS = ["status", "members"];
+/** The key that /readyz reads (net/rest/probes.cpp). */
+const PROBE_KEY = "graftd-health-probe";
 
 /** @typedef {import("./journal.js").Journal} Journal */
 /** @typedef {import("./types.js").ClusterEvent} ClusterEvent */
@@ -124,8 +127,9 @@ function isSendOf(send, other) {
 // ---- routine events ----
 
 /**
- * Classifies events as routine: heartbeats, their replies and timers, successful quorum checks, and
- * the statistics that each node reports once per second.
+ * Classifies events as routine: heartbeats, their replies and timers, successful quorum checks, the
+ * statistics that each node reports once per second, and the requests by which vizor and others
+ * monitor a node.
  *
  * A reply does not name its request, so this class follows the causal chain. On the follower, the
  * reply is caused by the received heartbeat. On the leader, the reply has the same message ID, and
@@ -136,6 +140,8 @@ export class Heartbeats {
     this.receipts = new RecentSet();
     this.replies = new RecentSet();
     this.sent = new RecentSet();
+    /** The IDs of the monitoring requests. */
+    this.probes = new RecentSet();
     this.repeats = new RepeatGrouper();
   }
 
@@ -156,6 +162,12 @@ export class Heartbeats {
     switch (event.type) {
       case "node.stat":
         return true;
+      case "client.req": case "client.resp": case "read.index": {
+        const id = `${event.node}/${event.inc}/${details["op"]}`;
+        const isProbe = PROBE_KINDS.includes(details["kind"]) || details["key"] === PROBE_KEY;
+        if (isProbe) this.probes.add(id);
+        return this.probes.has(id);
+      }
       case "timer.fire":
         return details["timer"] === "heartbeat";
       case "quorum.check":

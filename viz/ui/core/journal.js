@@ -180,7 +180,7 @@ export class Journal {
     this.remove(event.n);  // A fold may start here.
     const row = createRow(event, PRESENT | (routine ? ROUTINE : 0) | (event.late ? LATE : 0) |
       (shownAt === event.n ? 0 : REPEATED) | (event.inferred ? INFERRED : 0) |
-      (event.type === "trace.gap" ? GAP : 0) | notableFlags(event));
+      (event.type === "trace.gap" ? GAP : 0) | (routine ? 0 : notableFlags(event)));
     this.#add(row, event.n + 1);
     this.nodes.add(row.node);
     if (routine) this.routine += 1;

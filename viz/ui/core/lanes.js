@@ -1,7 +1,10 @@
-// Computes the contents of the space–time diagram for a time interval: role bars, message arrows,
-// event dots and fault bands. Uses no DOM; views/spacetime.js paints the result.
+// Computes the contents of the space–time diagram for an exchange or a time interval: role bars,
+// message arrows, event dots and fault bands. Uses no DOM; views/spacetime.js paints the result.
 
 import { describeFault, isReply, ROUTINE } from "./schema.js";
+import { sanitize } from "./sanitize.js";
+import { formatDuration } from "./time.js";
+import { entryLabel } from "./tree.js";
 
 /**
  * The maximum number of arrows. Routine events are omitted from intervals with twice as many
@@ -11,9 +14,15 @@ const ARROWS_MAX = 3000;
 const EVENTS_MAX = 12_000;
 /** The number of events scanned on each side of the interval, for messages that cross its edges. */
 const MARGIN_EVENTS = 300;
+/** A message or a pause that takes this long is labeled with its duration. */
+const SLOW_US = 150_000;
+const ENTRY_CHARS = 16;
+/** Distances on the causal axis, on which a message travels 1. */
+const STEP = { send: 0.08, receipt: 0.08, dot: 0.15, pause: 0.6 };
 
 /**
  * A message. `sent` and `end` are ordinals, `sentAt` and `endAt` are µs, `from` and `to` are lanes.
+ * `end` is -1 if the message has not arrived.
  * @typedef {object} Arrow
  * @property {number} sent
  * @property {number} end
@@ -22,6 +31,7 @@ const MARGIN_EVENTS = 300;
  * @property {number} from
  * @property {number} to
  * @property {string} kind
+ * @property {string} label
  * @property {boolean} lost
  * @property {boolean} reply
  * @property {boolean} routine
@@ -80,6 +90,33 @@ export function buildScene(store, from, to, names) {
   return scene;
 }
 
+/**
+ * Returns the scene of an exchange.
+ * @param {import("./store.js").Store} store
+ * @param {import("./exchanges.js").Exchange} exchange
+ * @param {import("./types.js").ClusterEvent[]} events Those of its events that are shown.
+ * @param {string[]} names The node of each lane.
+ * @returns {Scene}
+ */
+export function buildExchangeScene({ replay, journal }, exchange, events, names) {
+  const [first = exchange.origin, last = first] = [events[0], events.at(-1)];
+  /** @type {Scene} */
+  const scene = { arrows: [], bars: [], dots: [], faults: [], first: first.n, last: last.n + 1,
+    hiddenHeartbeats: 0 };
+  const builder =
+    new SceneBuilder(scene, new Map(names.map((name, i) => [name, i])), first.at, last.at);
+  const content = entryLabel(replay.tree.entries.get(exchange.entry.h), ENTRY_CHARS);
+  builder.entry = { index: exchange.entry.i, content };
+  exchange.before ??= replay.at(first.n, journal, 1).copy();
+  builder.begin(exchange.before, -Infinity);
+  for (const event of events) builder.addEvent(event, false, true);
+  builder.finish(last.at, Infinity);
+  for (const arrow of builder.sent.values()) {
+    scene.arrows.push({ ...arrow, label: `${arrow.label} ${arrow.reply ? "…" : "· not arrived"}` });
+  }
+  return { ...scene, faults: [] };
+}
+
 /** Fills a Scene from the model at the start of the interval and the events that follow. */
 class SceneBuilder {
   /**
@@ -99,6 +136,8 @@ class SceneBuilder {
     this.bars = new Map();
     /** @type {Map<string, Band>} */
     this.bands = new Map();
+    /** The entry of an exchange; null for an interval. */
+    this.entry = /** @type {{index: number, content: string}|null} */ (null);
   }
 
   /**
@@ -149,11 +188,12 @@ class SceneBuilder {
     if (type.startsWith("fault.")) this.#addFault(event, type, d);
     if (lane === undefined) return;
     const bar = this.bars.get(lane);
-    const role = type === "role.change" ? String(d["to"]) :
-      type === "node.start" ? "follower" : bar?.role ?? "unknown";
+    let role = bar?.role ?? "unknown";
+    if (type === "node.start" || (event.term ?? 0) > (bar?.term ?? Infinity)) role = "follower";
+    if (type === "role.change") role = String(d["to"]);
     this.#startBar(lane, event.at, event.n, Math.max(event.term ?? 0, bar?.term ?? 0), role,
       type !== "node.stop");
-    const label = labelOf(event, type, d);
+    const label = (this.entry && detailOf(type, d)) ?? labelOf(event, type, d);
     if (label === null) return;
     this.scene.dots.push({ lane, at: event.at, n: event.n, label: label.slice(0, 40),
       bad: BAD_DOTS.includes(type) });
@@ -172,13 +212,18 @@ class SceneBuilder {
       const [from, to] = [this.lanes.get(String(event.node)), this.lanes.get(String(d["to"]))];
       if (from === undefined || to === undefined) return;
       this.sent.set(id, { sent: event.n, end: -1, sentAt: event.at, endAt: event.at, from, to,
-        kind: String(d["kind"]), lost: false, reply: isReply(String(d["kind"])), routine });
+        kind: String(d["kind"]), lost: false, reply: isReply(String(d["kind"])), routine,
+        label: routine ? "" : sanitize(messageLabel(d, this.entry), 40) });
       return;
     }
     const arrow = this.sent.get(id);
     if (!arrow) return;
     this.sent.delete(id);
     Object.assign(arrow, { end: event.n, endAt: event.at, lost: type === "msg.drop" });
+    const took = arrow.endAt - arrow.sentAt;
+    if (took >= SLOW_US && !arrow.routine && !arrow.lost) {
+      arrow.label += ` · ${formatDuration(took)}`;
+    }
     const seen = inside || (arrow.sent >= this.scene.first && arrow.sent < this.scene.last);
     if (seen && this.scene.arrows.length < ARROWS_MAX) this.scene.arrows.push(arrow);
   }
@@ -224,7 +269,7 @@ function labelOf(event, type, d) {
     case "role.change": return d["to"] === "follower" ? "" : `${d["to"]} T${event.term}`;
     case "vote": return d["granted"] && !d["pre"] ? "" : null;
     case "commit": return d["by"] === "quorum" ? "" : null;
-    case "log.truncate": return `truncates ${d["from"]} to ${d["old_last"]}`;
+    case "log.truncate": return `truncates ${indexRange(d["from"], d["old_last"])}`;
     case "node.stop": return "stops";
     case "node.start": return "starts";
     case "check.violation": return "violation";
@@ -234,19 +279,77 @@ function labelOf(event, type, d) {
 }
 
 /**
- * Returns a function that maps an event's time and ordinal to an x coordinate. If `steps` is true,
- * events are spaced evenly instead of by time.
- * @param {Scene} scene
- * @param {number} from
- * @param {number} to
- * @param {number} left
- * @param {number} right
- * @param {boolean} steps
- * @returns {(us: number, n: number) => number}
+ * Returns the label of a dot for which only an exchange has room, or null.
+ * @param {string} type
+ * @param {Record<string, any>} d
  */
-export function createAxis(scene, from, to, left, right, steps) {
-  const width = right - left;
-  if (!steps) return (us) => left + ((us - from) / (to - from)) * width;
-  const count = Math.max(scene.last - scene.first, 1);
-  return (_, n) => left + ((n - scene.first + 0.5) / count) * width;
+function detailOf(type, d) {
+  switch (type) {
+    case "log.append": {
+      const count = d["entries_n"] ?? d["entries"]?.length;
+      return `appends ${indexRange(d["first"], d["first"] + count - 1)}`;
+    }
+    case "commit": return d["by"] === "quorum" ? `quorum: commits ${d["to"]}` : "commits";
+    case "role.change": return d["from"] === "leader" ? "steps down" : null;
+    case "snap.install": return "installs snapshot";
+    default: return null;
+  }
+}
+
+/**
+ * @param {number} first
+ * @param {number} last
+ */
+function indexRange(first, last) {
+  return last > first ? `${first}–${last}` : `${first}`;
+}
+
+/**
+ * @param {Record<string, any>} d The fields of the message.
+ * @param {SceneBuilder["entry"]} entry
+ */
+function messageLabel(d, entry) {
+  switch (d["kind"]) {
+    case "AppendEntries": {
+      const [first, last] = [d["prev_index"] + 1, d["prev_index"] + d["n"]];
+      if (!d["n"]) return entry?.index ? `commit ${d["commit"]}` : "heartbeat";
+      const content = first === last && first === entry?.index && entry?.content;
+      return `Append ${content || indexRange(first, last)}`;
+    }
+    case "AppendEntriesReply": return d["ok"] ? "ok" : "rejected";
+    case "PreVoteReply": case "RequestVoteReply": return d["granted"] ? "yes" : "no";
+    default: return String(d["kind"]);
+  }
+}
+
+/**
+ * Places the events of an exchange by cause and effect, so that a message of 0.1 ms is as legible
+ * as one of 10 s. Each node's events keep their order, and so do events with a pause between them.
+ * @param {import("./types.js").ClusterEvent[]} events
+ * @returns The position of each ordinal, the highest position, and the events after the pauses.
+ */
+export function placeByCause(events) {
+  /** @type {Map<number, number>} */
+  const positions = new Map();
+  /** The position of each node's last event, and of each message's departure. */
+  const [nodes, departures] = [new Map(), new Map()];
+  const afterPauses = events.filter(({ at }, i) => at - (events[i - 1]?.at ?? at) >= SLOW_US);
+  let [floor, length] = [0, 0];
+  for (const event of events) {
+    const { n, node, type, d = {} } = event;
+    if (afterPauses.includes(event)) floor = length + STEP.pause;
+    const previous = nodes.get(node) ?? 0;
+    const arrival = departures.get(d["id"]) + 1;
+    let position = Math.max(previous + STEP.dot, floor);
+    if (type === "msg.send") {
+      position = Math.max(previous + STEP.send, floor);
+      departures.set(d["id"], position);
+    }
+    if (type === "msg.recv") position = Math.max(previous + STEP.receipt, floor, arrival);
+    if (type === "msg.drop") position = arrival;
+    else nodes.set(node, position);
+    positions.set(n, position);
+    length = Math.max(length, type === "msg.send" ? position + 1 : position);
+  }
+  return { positions, length, afterPauses };
 }

@@ -7,6 +7,8 @@ import { runOf } from "./terms.js";
 const IN_FLIGHT_MAX = 256;
 const FAULTS_MAX = 64;
 const NODES_MAX = 64;
+/** The kinds of faults that affect no link. */
+const NODE_FAULTS = ["kill", "pause", "disk-full"];
 /** A node without events for this long is silent. A healthy node reports every second. */
 const SILENT_US = 1_500_000;
 
@@ -19,6 +21,7 @@ const SILENT_US = 1_500_000;
  * @property {string} kind
  * @property {string} node The node that the fault affects.
  * @property {string} peer The affected peer: a name, an address, or "*" for all.
+ * @property {boolean} [isExternal] True if the fault outlasts a restart of the node.
  * @property {string} text A description of the fault.
  */
 /**
@@ -142,9 +145,8 @@ export class ClusterModel {
       if (!Object.hasOwn(state.nodes, name)) this.nodes.delete(name);
     }
     this.faults.clear();
-    for (const fault of state.faults) {
-      this.faults.set(fault.id, { id: fault.id, kind: fault.kind, node: fault.nodes?.[0] ?? "",
-        peer: "*", text: fault.text ?? "" });
+    for (const { id, kind, nodes: [node = ""] = [], peer, text = "" } of state.faults) {
+      this.faults.set(`${node} ${id}`, { id, kind, node, peer: peer || "*", text });
     }
   }
 
@@ -216,7 +218,7 @@ export class ClusterModel {
    */
   #applyToNode(name, node, event, type, d) {
     switch (type) {
-      case "node.start": return this.#applyStart(node, d);
+      case "node.start": return this.#applyStart(name, node, d);
       case "node.stop":
         node.stopped = true;
         node.timerUs = 0;
@@ -298,10 +300,14 @@ export class ClusterModel {
   }
 
   /**
+   * @param {string} name
    * @param {NodeModel} node
    * @param {Record<string, any>} d
    */
-  #applyStart(node, d) {
+  #applyStart(name, node, d) {
+    for (const [key, fault] of this.faults) {
+      if (fault.node === name && !fault.isExternal) this.faults.delete(key);
+    }
     const restored = d["restored"] ?? {};
     const { seenAt, inc, run } = node;
     Object.assign(node, new NodeModel(), { role: "follower", seenAt, inc, run,
@@ -373,6 +379,7 @@ export class ClusterModel {
     if (event.type !== "fault.begin" || this.faults.size >= FAULTS_MAX) return;
     this.faults.set(`${node} ${id}`, { id, kind: asString(d["kind"]), node,
       peer: this.#nameOf(asString(d["params"]?.["peer"]) || "*"),
+      isExternal: event.node !== node && !NODE_FAULTS.includes(d["kind"]),
       text: this.#withNames(describeFault(event)) });
   }
 
@@ -415,7 +422,7 @@ export class ClusterModel {
     /** @type {[string, string, ActiveFault][]} */
     const links = [];
     for (const fault of this.faults.values()) {
-      if (!this.nodes.has(fault.node)) continue;
+      if (!this.nodes.has(fault.node) || NODE_FAULTS.includes(fault.kind)) continue;
       for (const name of this.nodes.keys()) {
         const targeted = [name, "*"].includes(fault.peer);
         if (name !== fault.node && targeted) links.push([fault.node, name, fault]);

@@ -34,13 +34,14 @@ function readColor(name) {
   return (dark && values?.[1]) || values?.[0] || "";
 }
 
-/** Clears the color cache if the theme has changed. Called once per paint. */
+/** Clears the color cache if the theme has changed. Returns true for the dark theme. */
 export function syncTheme() {
   const { theme } = root.dataset;
   prefersDark ??= matchMedia("(prefers-color-scheme: dark)");
   const isDark = theme === "dark" || (theme !== "light" && prefersDark.matches);
   if (dark !== isDark) colors = {};
   dark = isDark;
+  return dark;
 }
 
 // ---- element sizes ----

@@ -2,8 +2,10 @@
 // clock, DOM or network, so the same messages always give the same result.
 
 import { Heartbeats } from "./causes.js";
+import { Exchanges } from "./exchanges.js";
 import { Journal } from "./journal.js";
 import { Replay } from "./replay.js";
+import { applyProcessFaults } from "./roles.js";
 
 const ORDINAL_MAX = 0xffff_ffff;
 /** The cluster state before vizor has reported anything. @type {ClusterState} */
@@ -161,6 +163,8 @@ export function addHistory(log, list) {
   for (const event of list) addEvent(log, event, heartbeats);
   if (last + 1 < before) log.journal.putFold({ from: last + 1, to: before, counts: {} });
   log.replay.addHistory(list.filter((event) => Number.isSafeInteger(event?.n)));
+  log.replay.exchanges = new Exchanges();
+  for (const { event } of log.journal.rows) log.replay.exchanges.apply(event);
 }
 
 /**
@@ -171,4 +175,5 @@ function setState(log, state) {
   if (!state || typeof state !== "object") return;
   // Missing fields are reset, except for the checks, which arrive in messages of their own.
   log.state = { ...EMPTY, checks: log.state?.checks ?? [], ...state };
+  applyProcessFaults(log.state);
 }

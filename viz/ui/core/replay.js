@@ -1,7 +1,9 @@
 // Reconstructs the cluster at any loaded event, and summarizes its health in the same words that
 // vizor uses for the live state.
 
+import { Exchanges } from "./exchanges.js";
 import { ClusterModel } from "./model.js";
+import { applyProcessFaults } from "./roles.js";
 import { EntryTree } from "./tree.js";
 
 const KEYFRAME_EVERY = 512;
@@ -23,6 +25,7 @@ export class Replay {
   constructor() {
     this.tree = new EntryTree();
     this.live = new ClusterModel(this.tree);
+    this.exchanges = new Exchanges();
     this.next = 0;
     /** @type {Keyframe[]} */
     this.keyframes = [];
@@ -38,6 +41,7 @@ export class Replay {
     const newest = this.keyframes.at(-1);
     if (!newest || event.n - newest.end >= KEYFRAME_EVERY) this.#addKeyframe(event.n);
     this.live.apply(event);
+    this.exchanges.apply(event);
     this.next = event.n + 1;
   }
 
@@ -120,8 +124,9 @@ export function stateOf(model, latest) {
     term = Math.max(term, node.term);
     commit = Math.max(commit, node.commit);
   }
-  const faults = [...model.faults.values()].map(({ id, kind, node, text }) =>
-    ({ id, kind, nodes: [node], text }));
+  const faults = [...model.faults.values()].map(({ id, kind, node, peer, text }) =>
+    ({ id, kind, nodes: [node], peer, text }));
+  applyProcessFaults({ nodes, faults });
   const leader = leaderOf(nodes);
   const state = { leader, term, commit, nodes, faults, counters: latest?.counters ?? {},
     violations: latest?.violations ?? [], checks: latest?.checks ?? [],

@@ -13,7 +13,7 @@ export function nodeNames(state) {
 }
 
 /**
- * Returns the node's role if it is up, and otherwise "silent" or "stopped".
+ * Returns the node's role if it is up, and otherwise "silent", "paused" or "stopped".
  * @param {import("./types.js").NodeState} node
  */
 export function roleLabel(node) {
@@ -26,4 +26,17 @@ export function roleLabel(node) {
  */
 export function termColor(term) {
   return term > 0 ? (term - 1) % 7 : "none";
+}
+
+/**
+ * Marks the nodes that an injected fault has killed or paused. They cannot report that themselves.
+ * @param {Pick<import("./types.js").ClusterState, "nodes"|"faults">} state
+ */
+export function applyProcessFaults({ nodes, faults }) {
+  for (const { kind, nodes: [name = ""] = [] } of faults) {
+    const node = Object.hasOwn(nodes, name) && nodes[name];
+    if (!node || node.alive === "stopped") continue;
+    if (kind === "kill") node.alive = "stopped";
+    if (kind === "pause") node.alive = "paused";
+  }
 }

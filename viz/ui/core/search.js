@@ -9,6 +9,7 @@ const DAY_US = 86_400_000_000;
 /** A search for a time of day covers at most this many of the most recent days. */
 const DAYS_MAX = 60;
 const COMMITS_MAX = 8;
+const ENTRIES_MAX = 24;
 const ELECTIONS_MAX = 12;
 /** vizor scans a limited range per request. This limits the number of requests of one search. */
 const REQUESTS_MAX = 200;
@@ -162,6 +163,17 @@ export async function fetchTermEvents(before) {
   const commits = await findNewest("commit", '"to":', COMMITS_MAX, before);
   const elections = await findNewest("role.change", '"to":"leader"', ELECTIONS_MAX, before);
   return fetchByOrdinals([...commits, ...elections]);
+}
+
+/**
+ * Fetches the events that say what the last log entries before ordinal `before` hold.
+ * @param {number} before
+ * @returns {Promise<ClusterEvent[]>} In log order.
+ */
+export async function fetchEntryEvents(before) {
+  const appends = await findNewest("log.append", '"src":"propose"', ENTRIES_MAX, before);
+  const results = await findNewest("txn.apply", '"keys":', ENTRIES_MAX, before);
+  return fetchByOrdinals([...appends, ...results]);
 }
 
 /**

@@ -6,7 +6,7 @@ import { el } from "./dom.js";
 
 /** Each line has the keys of a shortcut and its help text. @type {Binding[]} */
 export const BINDINGS = `
-Space pause or resume
+Space freeze or unfreeze the views
 l follow live: go to the latest event
 ArrowLeft previous event
 ArrowRight next event
@@ -35,14 +35,14 @@ F search all events
 n next match
 N previous match
 h show or hide heartbeats
-1|2|3|4|5|6|7 switch view
+1|2|3|4 switch view
 v events by node, or flat
 w messages: zoom in
 s messages: zoom out
 a messages: earlier
 d messages: later
 f messages: fit, back to the cursor
-g messages: by time, or in equal steps
+g messages: the latest write or election, or all by time
 y copy a link to this moment
 Y copy the event as JSON
 x export the loaded events

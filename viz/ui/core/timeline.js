@@ -66,7 +66,7 @@
 /** @typedef {import("./types.js").Phase} Phase */
 
 /**
- * @typedef {object} Summary The contents of the headline and the node badges.
+ * @typedef {object} Summary The contents of the headline.
  * @property {number} at µs, or 0 for the present.
  * @property {string} level
  * @property {Text[]} title
@@ -74,8 +74,6 @@
  * @property {boolean} likely True if `facts` are plausible but not proven.
  * @property {string[]} members
  * @property {MemberState[]} states
- * @property {[string, boolean][]} votes
- * @property {string} member The candidate that requested `votes`.
  */
 
 /** The number of incidents to keep. The oldest are dropped. */
@@ -110,6 +108,8 @@ export class Timeline {
     this.recorded = false;
     /** True if vizor offers lessons. */
     this.hasLessons = false;
+    /** True if vizor is part of `graftd demo`, which can restart nodes. */
+    this.isDemo = false;
     this.allowsWrites = false;
     /** True if vizor shows an archive instead of a cluster. */
     this.hasArchive = false;
@@ -143,6 +143,7 @@ export class Timeline {
     if (this.source !== "") return;
     if (message.type === "welcome") {
       this.hasLessons = message.lessons === true;
+      this.isDemo = message.demo === true;
       this.allowsWrites = message.writes === true;
       this.hasArchive = message.archive === true;
       this.recorded = message.recorded === true;
@@ -311,7 +312,7 @@ export class Timeline {
     if (incident) this.select(incident.id, Math.max(stepIndexAt(incident, at), 0));
   }
 
-  // ---- headline and node badges ----
+  // ---- headline ----
 
   /**
    * The cluster at the selected step, at the cursor of the advanced views, or at present.
@@ -325,7 +326,7 @@ export class Timeline {
       return { ...summarizeStep(open, step, members), at: cursorSummary?.at ?? step.at };
     }
     if (cursorSummary?.at || !now || members.length === 0) return cursorSummary;
-    return { likely: false, votes: [], member: "", ...now, at: 0, members,
+    return { likely: false, ...now, at: 0, members,
       facts: now.facts ?? [] };
   }
 
@@ -369,5 +370,5 @@ function summarizeStep(incident, { at, text, why = [], likely = false, ...step }
   return { at, level: step.writes_unavailable ? "bad" : healthy ? "ok" : "warn",
     title: [text], members,
     facts: why.length > 0 ? why : incident.title, likely: likely && why.length > 0,
-    states: step.states, votes: step.votes ?? [], member: step.member };
+    states: step.states };
 }

@@ -2,6 +2,7 @@
 // so one hash identifies a node's whole log, and logs share their common prefix. The tree shows
 // where logs diverged.
 
+import { sanitize } from "./sanitize.js";
 import { asNumber, asString } from "./schema.js";
 import { TermIndex } from "./terms.js";
 
@@ -39,6 +40,19 @@ export class EntryTree {
   apply(event) {
     this.terms.apply(event);
     if (event.type === "log.append") this.#append(event);
+    if (event.type === "txn.apply") this.#addResult(event);
+  }
+
+  /**
+   * Adds the first key that a transaction has changed, which is known only once it is applied.
+   * @param {ClusterEvent} event
+   */
+  #addResult({ d = {} }) {
+    const entry = this.entries.get(d["h"]);
+    const change = d["keys"]?.[0];
+    if (!entry || !change) return;
+    Object.assign(entry, { op: change.deleted ? "del" : "put", key: asString(change.key),
+      val: asString(change.val), vlen: asNumber(change.vlen) });
   }
 
   /** @param {ClusterEvent} event */
@@ -82,6 +96,22 @@ export class EntryTree {
     }
     return found;
   }
+}
+
+const OP_NAMES = new Map([["noop", "no-op"], ["open-session", "session"],
+  ["lease-checkpoint", "leases"], ["bump-revision", "revision"], ["set-auth", "auth"]]);
+
+/**
+ * Returns what an entry holds, such as "user=kj" or "no-op", or "" if the entry is unknown.
+ * @param {Entry|undefined} entry
+ * @param {number} max The maximum number of characters.
+ */
+export function entryLabel(entry, max) {
+  const { op = "", key, val } = entry ?? {};
+  let text = OP_NAMES.get(op) ?? op;
+  if (op === "put") text = `${key}=${val}`;
+  if (op === "del") text = `del ${key}`;
+  return sanitize(text, text.length > max ? max - 1 : max);
 }
 
 // ---- diverged logs ----

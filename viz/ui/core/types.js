@@ -9,13 +9,13 @@
  * @property {number} last
  * @property {string|null} [leader] The leader according to this node.
  * @property {string|null} [vote]
- * @property {string} alive "up", "silent" or "stopped".
+ * @property {string} alive "up", "silent", "paused" or "stopped".
  * @property {number} [inc] The incarnation.
  * @property {boolean} [inferred] True if the state was derived from plain-text logs.
  * @property {number} [last_seen] µs on the server's clock.
  */
 
-/** @typedef {{id: string, kind: string, nodes?: string[], text?: string}} Fault */
+/** @typedef {{id: string, kind: string, nodes?: string[], peer?: string, text?: string}} Fault */
 /** @typedef {{rule: string, text: string, n?: number}} Violation */
 /** @typedef {{level: string, text: string}} Verdict A one-line health summary. */
 

@@ -1,5 +1,5 @@
 // Converts the state of the advanced views to and from a URL fragment, such as
-// #at=node0/1/163&view=time&f=FILTER&z=VIEW_STATE.
+// #at=node0/1/163&view=checks&f=FILTER&z=VIEW_STATE.
 
 import { DEFAULT_FILTER } from "./filter.js";
 import { VIEWS } from "./view_registry.js";

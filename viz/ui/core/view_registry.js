@@ -1,7 +1,7 @@
 // Lists the views, and decides which of the UI's three levels a URL selects.
 
-/** The advanced views, in the order of their shortcuts 1 to 7. */
-export const VIEWS = ["overview", "events", "time", "log", "faults", "checks", "metrics"];
+/** The advanced views, in the order of their shortcuts 1 to 4. */
+export const VIEWS = ["overview", "events", "checks", "metrics"];
 
 /** The views of the store console (console.js). */
 export const STORE_VIEWS = ["keys", "clients", "space", "leases"];

@@ -23,7 +23,7 @@ function toolbar() {
     el("div", { class: "find-box" }, el("input", { id: "find", placeholder: "Search all",
       "aria-label": "search all events", "aria-keyshortcuts": "F" })),
     el("button", { id: "heartbeats", "aria-keyshortcuts": "h",
-      title: "h: heartbeats, replies, periodic stats and repeated events" }, "Heartbeats"),
+      title: "h: heartbeats, replies, periodic stats, probes and repeated events" }, "Heartbeats"),
     el("div", { class: "switch", role: "group", "aria-label": "table layout" },
       el("button", { id: "by-node", title: "v" }, "By node"),
       el("button", { id: "flat", title: "v" }, "Flat")));
@@ -38,7 +38,7 @@ function views(...names) {
 export function createFrame() {
   return el("div", { class: "expert" },
     el("div", { class: "tab-bar" }, ...views("verdict"),
-      el("div", { class: "buttons" }, shortcutButton("pause", "Space", "Pause"),
+      el("div", { class: "buttons" }, shortcutButton("pause", "Space", "Freeze"),
         shortcutButton("link", "y", "Copy link"), shortcutButton("export", "x", "Export"))),
     el("ul", { id: "violations", hidden: true, "aria-label": "invariant violations" }),
     el("p", { id: "sampled" },
@@ -46,10 +46,8 @@ export function createFrame() {
       "the members with the environment ",
       el("code", {}, `GRAFTD_VIZOR=${location.origin} GRAFTD_TRACE=full`),
       ". They must reach that address, and will send keys and values to it."),
-    el("div", { class: "views" }, ...views("learn"),
-      el("div", { class: "panels" },
-        el("div", { class: "side" }, ...views("cluster", "checks", "inspector")),
-        el("div", { class: "middle" }, ...views("grid", "spacetime", "metrics", "faults"))),
+    el("div", { class: "views" }, ...views("learn", "cluster", "controls", "grid", "spacetime",
+      "checks", "metrics", "inspector"),
       el("div", { class: "table" }, toolbar(), ...views("events"))),
     el("div", { class: "timeline" }, ...views("scrub"), shortcutButton("follow", "l", "following")),
     ...views("help", "export"));

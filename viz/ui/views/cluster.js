@@ -1,20 +1,18 @@
-// The cluster view: a ring diagram of the nodes and their messages, a table of their state, and
-// vizor's input counters.
+// The cluster view: a ring diagram of the nodes and their messages, and vizor's input problems.
 
-import { bdi, el, icon, iconPath, scrollBox, setAttribute, setText, svg } from "../core/dom.js";
+import { el, iconPath, setAttribute, setText, svg } from "../core/dom.js";
 import { messagesInFlight } from "../core/in_flight.js";
 import { nodeNames, roleLabel, termColor } from "../core/roles.js";
 import { sanitize } from "../core/sanitize.js";
 import { isReply } from "../core/schema.js";
-import { formatAge, formatCount } from "../core/time.js";
+import { formatCount } from "../core/time.js";
 
 export const NODES_SHOWN = 16;
 const FLIGHTS_SHOWN = 40;
-const COLUMNS = ["node", "role", "term", "commit", "applied", "last", "seen"];
-const RING = { width: 400, x: 200, y: 144, radius: 88 };
+const RING = { width: 380, x: 190, y: 144, radius: 88 };
 /** The space below the lowest node and above the ring, for two-line labels. */
 const BELOW_PX = 37;
-const ABOVE_PX = 8;
+const ABOVE_PX = 10;
 
 /** @typedef {import("../core/store.js").Store} Store */
 /** @typedef {import("../core/types.js").NodeState} NodeState */
@@ -23,7 +21,7 @@ export class ClusterView extends HTMLElement {
   constructor() {
     super();
     this.key = "";
-    /** @type {Map<string, {ringNode: RingNode, row: TableRow}>} */
+    /** @type {Map<string, RingNode>} */
     this.nodes = new Map();
     /** @type {SVGSVGElement} */
     this.picture = svg("svg");
@@ -33,9 +31,8 @@ export class ClusterView extends HTMLElement {
     this.flights = svg("g", { class: "flights" });
     this.linksKey = "";
     this.leaderLinesKey = "";
-    this.body = el("tbody");
     this.more = el("p", { class: "note", hidden: true });
-    this.counters = el("p", { class: "note", id: "counters" });
+    this.counters = el("p", { class: "note note-warn", id: "counters" });
     /** @type {(name: string) => void} */
     this.onSelect = () => {};
   }
@@ -47,30 +44,19 @@ export class ClusterView extends HTMLElement {
       svg("path", { d: "M0 0v6", class: "hatch" }));
     this.picture = svg("svg", { class: "ring", role: "img",
       "aria-label": "the nodes in a ring; the table has the same data" },
+      svg("title", {}, "Crown: leader. Dashed: candidate. Arc: time until the election timeout."),
       svg("defs", {}, stripes),
       this.leaderLines, this.links, this.ring, this.flights);
-    const head = COLUMNS.map((name) => el("th", { scope: "col" }, name));
-    this.append(
-      el("h2", {}, "Cluster"), this.picture,
-      scrollBox("table-box", "nodes",
-        el("table", { class: "nodes" }, el("thead", {}, el("tr", {}, ...head)), this.body)),
-      this.more, this.counters,
-      el("p", { class: "note legend" }, "Thick with a crown: leader. Dashed: candidate. " +
-        "Arc: time until election timeout. Faded: silent. Crossed: stopped."));
+    this.append(this.picture, this.more, this.counters);
   }
 
-  /**
-   * @param {Store} store
-   * @param {number} now ms
-   */
-  draw(store, now) {
+  /** @param {Store} store */
+  draw(store) {
     const state = store.shownState;
     const names = nodeNames(state);
     const shown = names.slice(0, NODES_SHOWN);
     this.#layOut(shown);
     const { model, cursorAt } = store;
-    const at = store.selected >= 0 ? cursorAt / 1000
-      : store.clock.at(store.paused ? store.paused.at : now);
     const quorum = Math.floor((model.voters.length || names.length) / 2) + 1;
     this.#drawLeaderLines(state, shown);
     this.#drawLinks(store);
@@ -79,8 +65,7 @@ export class ClusterView extends HTMLElement {
       const node = state?.nodes[name];
       const view = this.nodes.get(name);
       if (!node || !view) continue;
-      view.ringNode.draw(node, model.nodes.get(name), cursorAt, quorum);
-      view.row.draw(node, at);
+      view.draw(node, model.nodes.get(name), cursorAt, quorum);
     }
     const hidden = names.length - shown.length;
     this.more.hidden = hidden <= 0;
@@ -100,9 +85,9 @@ export class ClusterView extends HTMLElement {
     const key = JSON.stringify([this.key, leader, followers]);
     if (key === this.leaderLinesKey) return;
     this.leaderLinesKey = key;
-    const from = this.nodes.get(leader)?.ringNode;
+    const from = this.nodes.get(leader);
     this.leaderLines.replaceChildren(...followers.flatMap((name) => {
-      const to = this.nodes.get(name)?.ringNode;
+      const to = this.nodes.get(name);
       return from && to
         ? [svg("line", { class: "orbit", x1: from.x, y1: from.y, x2: to.x, y2: to.y })] : [];
     }));
@@ -118,9 +103,10 @@ export class ClusterView extends HTMLElement {
     if (key === this.linksKey) return;
     this.linksKey = key;
     this.links.replaceChildren(...links.flatMap(([from, to, fault]) => {
-      const [a, b] = [this.nodes.get(from)?.ringNode, this.nodes.get(to)?.ringNode];
+      const [a, b] = [this.nodes.get(from), this.nodes.get(to)];
       if (!a || !b) return [];
-      return [svg("line", { class: "cut", x1: a.x, y1: a.y, x2: b.x, y2: b.y },
+      const style = fault.kind === "delay" ? "cut slow" : "cut";
+      return [svg("line", { class: style, x1: a.x, y1: a.y, x2: b.x, y2: b.y },
         svg("title", {}, sanitize(fault.text, 60)))];
     }));
   }
@@ -131,7 +117,7 @@ export class ClusterView extends HTMLElement {
    */
   #drawFlights(store) {
     const marks = messagesInFlight(store).slice(0, FLIGHTS_SHOWN).flatMap((flight) => {
-      const [a, b] = [this.nodes.get(flight.from)?.ringNode, this.nodes.get(flight.to)?.ringNode];
+      const [a, b] = [this.nodes.get(flight.from), this.nodes.get(flight.to)];
       if (!a || !b) return [];
       // Messages travel from edge to edge, offset to the right so that opposite directions do not
       // overlap.
@@ -154,7 +140,7 @@ export class ClusterView extends HTMLElement {
   }
 
   /**
-   * Recreates the ring and the table rows if the set of nodes has changed.
+   * Recreates the ring if the set of nodes has changed.
    * @param {string[]} names
    */
   #layOut(names) {
@@ -164,17 +150,14 @@ export class ClusterView extends HTMLElement {
     this.nodes.clear();
     names.forEach((name, i) => {
       const ringNode = new RingNode(name, i, names.length);
-      const row = new TableRow(name);
       ringNode.element.addEventListener("click", () => this.onSelect(name));
-      row.button.addEventListener("click", () => this.onSelect(name));
-      this.nodes.set(name, { ringNode, row });
+      this.nodes.set(name, ringNode);
     });
     const views = [...this.nodes.values()];
-    const lowest = Math.max(...views.map(({ ringNode }) => ringNode.y + ringNode.size), RING.y);
+    const lowest = Math.max(...views.map(({ y, size }) => y + size), RING.y);
     setAttribute(this.picture, "viewBox",
       `0 ${-ABOVE_PX} ${RING.width} ${ABOVE_PX + Math.ceil(lowest) + BELOW_PX}`);
-    this.ring.replaceChildren(...views.map((view) => view.ringNode.element));
-    this.body.replaceChildren(...views.map((view) => view.row.element));
+    this.ring.replaceChildren(...views.map((view) => view.element));
   }
 
   /** @param {Store} store */
@@ -182,14 +165,9 @@ export class ClusterView extends HTMLElement {
     const counters = store.shownState?.counters ?? {};
     const parts = Object.entries(counters);
     if (store.unreadable > 0) parts.push(["unreadable messages", store.unreadable]);
-    const bad = parts.some(([name, count]) => name !== "events" && name !== "late" && count);
-    const text = parts
+    const text = parts.filter(([name, count]) => name !== "events" && name !== "late" && count)
       .map(([name, count]) => `${sanitize(name, 40)} ${formatCount(count)}`).join(" · ");
-    if (this.counters.dataset["text"] === text) return;
-    this.counters.dataset["text"] = text;
-    this.counters.replaceChildren(
-      bad ? icon("warn") : "", text === "" ? "" : `received: ${text}`);
-    setAttribute(this.counters, "class", bad ? "note note-warn" : "note");
+    setText(this.counters, text === "" ? "" : `received: ${text}`);
   }
 }
 
@@ -218,9 +196,9 @@ class RingNode {
     const anchor = cos > 0.3 ? "start" : cos < -0.3 ? "end" : "middle";
     const x = this.x + labelOffset * cos;
     const edge = this.y + this.size * sin;
-    const y = sin > 0.5 ? edge + 16 : sin < -0.5 ? edge - 19 : this.y - 2;
+    const y = sin > 0.4 ? edge + 18 : sin < -0.4 ? edge - 23 : this.y - 2;
     this.name = svg("text", { class: "name", x, y, "text-anchor": anchor }, sanitize(name, 14));
-    this.note = svg("text", { class: "note", x, y: y + 13, "text-anchor": anchor });
+    this.note = svg("text", { class: "note", x, y: y + 14, "text-anchor": anchor });
     this.element = svg("g", { "data-node": sanitize(name) },
       this.title, this.timer, this.circle, this.hatch, this.term, this.icon, this.name, this.note);
   }
@@ -244,7 +222,7 @@ class RingNode {
     setAttribute(this.circle, "r", node.role === "learner" ? this.size * 0.75 : this.size);
     setAttribute(this.term, "y", this.y + (crowned ? -1 : 4.5));
     setText(this.term, node.term > 0 ? `T${node.term}` : "–");
-    setText(this.note, votes || `${roleLabel(node)} · c${formatCount(node.commit)}`);
+    setText(this.note, votes || roleLabel(node));
     setText(this.title, this.#tooltip(node));
     setAttribute(this.icon, "d", crowned ? iconPath("crown")
       : node.alive === "stopped" ? "M0 0l16 16M16 0 0 16" : "M0 0");
@@ -278,32 +256,4 @@ class RingNode {
 function sizeFor(count) {
   if (count <= 5) return 25;
   return count <= 9 ? 19 : 13;
-}
-
-/** A node's row in the table. */
-class TableRow {
-  /** @param {string} name */
-  constructor(name) {
-    this.swatch = el("span", { class: "swatch" });
-    this.button = el("button", { class: "name", title: "show only this node's events" },
-      bdi(name, 24));
-    this.cells = COLUMNS.slice(1).map(() => el("td"));
-    this.element = el("tr", {},
-      el("th", { scope: "row" }, this.swatch, this.button), ...this.cells);
-  }
-
-  /**
-   * @param {NodeState} node
-   * @param {number} now The server's time in ms.
-   */
-  draw(node, now) {
-    const seen = node.last_seen ? formatAge(now - node.last_seen / 1000) : "–";
-    const texts = [
-      roleLabel(node), ...[node.term, node.commit, node.applied, node.last].map(formatCount),
-      node.alive === "up" ? "now" : seen,
-    ];
-    this.cells.forEach((cell, i) => setText(cell, texts[i] ?? ""));
-    setAttribute(this.swatch, "class", `swatch t${termColor(node.term)}`);
-    setAttribute(this.element, "class", `is-${node.alive} role-${node.role}`);
-  }
 }

@@ -1,4 +1,4 @@
-// Summarizes the cluster at the cursor of the advanced views, for the headline and the node badges.
+// Summarizes the cluster at the cursor of the advanced views, for the headline.
 // During an incident, the Timeline uses the incident's description instead.
 
 import { nodeNames } from "../core/roles.js";
@@ -35,5 +35,5 @@ export function summarizeCursor(store) {
   const [headline = "", ...rest] = state.verdict.text.split(" · ");
   return { at: store.selected >= 0 || store.paused ? store.cursorAt : 0, level: state.verdict.level,
     title: [[`${headline}.`]], facts: [rest.join(" · ")], likely: false, members,
-    states: membersOf(state), votes: [], member: "" };
+    states: membersOf(state) };
 }

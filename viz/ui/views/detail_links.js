@@ -11,7 +11,7 @@ import { viewLink } from "./rich_text.js";
 /** @typedef {import("../core/timeline.js").Timeline} Timeline */
 /** @typedef {import("../core/types.js").Check} Check */
 
-const ROWS = [["log", "Log"], ["events", "Events"], ["time", "Messages"], ["metrics", "Metrics"],
+const ROWS = [["overview", "Overview"], ["events", "Events"], ["metrics", "Metrics"],
   ["checks", "Checks"]];
 
 /** Plain-text logs show who was the leader, but not what was stored. */
@@ -50,10 +50,9 @@ function captions({ file, clock, live }, count, committedAt) {
   const ago = (/** @type {number} */ at) =>
     (clock - at < JUST_NOW_US ? "just now" : `${formatDuration(clock - at)} ago`);
   return {
-    log: live && committedAt > 0 ? `last entry ${ago(committedAt)}`
-      : file?.inferred ? ABSENT : "each node’s Raft log",
+    overview: live && committedAt > 0 ? `last entry ${ago(committedAt)}`
+      : "the nodes, their logs and their messages",
     metrics: file?.inferred ? ABSENT : "latency, lag and size over time",
-    time: "what the nodes sent each other",
     events: count > 0 ? `${formatCount(count)} ${file ? "lines" : live ? "so far" : "in total"}`
       : "all events",
   };
@@ -112,7 +111,7 @@ export class DetailLinksView extends HTMLElement {
     const key = JSON.stringify(rows);
     if (key === this.tailKey) return;
     this.tailKey = key;
-    const log = this.rows.find(({ view }) => view === "log");
+    const log = this.rows.find(({ view }) => view === "overview");
     log?.mark.replaceChildren(rows.length > 0 ? logThumbnail(rows) : icon("ArrowRight"));
   }
 

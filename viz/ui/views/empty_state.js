@@ -6,13 +6,11 @@ import { Timeline } from "../core/timeline.js";
 import { copyText } from "./copy.js";
 import { legend } from "./incident_diagram.js";
 
-export const LESSONS_COMMAND = "graftd vizor lessons";
-
 /**
  * Returns a command line with a Copy button.
  * @param {string} line
  */
-export function copyable(line) {
+function copyable(line) {
   const button = el("button", { "aria-label": `copy ${line}` }, "Copy");
   button.addEventListener("click", () => void copyText(line, button));
   return el("div", { class: "copyable" }, el("code", {}, line), button);
@@ -47,7 +45,8 @@ export class EmptyStateView extends HTMLElement {
           copyable("graftd vizor serve -nodes 127.0.0.1:11000")),
         startOption("See how Raft works",
           "Five short lessons on a simulated cluster. Stop the leader and see what " +
-          "happens.", copyable(LESSONS_COMMAND))),
+          "happens.", el("button", { class: "drop", "aria-keyshortcuts": "L" },
+            el("b", {}, "Open the lessons")))),
       el("div", { class: "columns" }, element, el("aside", { "aria-label": "diagram legend" },
         el("h2", { class: "part" }, "Legend"), legend())));
     example.draw(timeline, 0);

@@ -25,8 +25,8 @@ const SIDE_PX = 160;
  */
 const LAST_PX = 443;
 /** The width of everything but the description in a row of the overview. */
-const BESIDE_PX = 252;
-const CHAR_PX = 7.3;
+const BESIDE_PX = 232;
+const CHAR_PX = 6.7;
 /** If the node columns would be narrower than this, the table becomes a flat list. */
 const COLUMN_MIN_PX = 60;
 const COLUMN_MAX_PX = 240;
@@ -385,7 +385,7 @@ export class EventsView extends HTMLElement {
 function pauseText(store) {
   const { paused, state } = store;
   if (!paused) return "";
-  const since = `paused at ${clockTime(paused.at)}`;
+  const since = `frozen at ${clockTime(paused.at)}`;
   if (!state || state.verdict.text === paused.state?.verdict.text) return since;
   return `${since}; now: ${sanitize(state.verdict.text, 300)}`;
 }

@@ -1,8 +1,6 @@
-// The home view's dialogs: the help with the diagram legend and shortcuts, and the instructions for
-// starting the lessons.
+// The home view's help dialog, with the diagram legend and the shortcuts.
 
 import { createDialog, el } from "../core/dom.js";
-import { copyable, LESSONS_COMMAND } from "./empty_state.js";
 import { legend } from "./incident_diagram.js";
 
 const KEYS = `
@@ -12,7 +10,7 @@ const KEYS = `
 p play the open incident
 l back to now
 y copy a link to this view
-1 – 7 views of Raft
+1 – 4 views of Raft
 o open logs
 t theme: auto, light, dark
 ? this help
@@ -26,11 +24,4 @@ export function legendDialog() {
   });
   return createDialog("Legend", legend(), el("h2", { class: "part" }, "Shortcuts"),
     el("dl", {}, ...rows));
-}
-
-export function lessonsDialog() {
-  return createDialog("Learn Raft",
-    el("p", {}, "Five short lessons on a simulated cluster: stop the leader and " +
-      "see what happens. They need no network and no other program. Start them in a terminal:"),
-    copyable(LESSONS_COMMAND));
 }

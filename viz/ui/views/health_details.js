@@ -5,10 +5,10 @@ import { bdi, byId, el, icon, muted, panelHead, setAttribute, setText } from "..
 import { sanitize } from "../core/sanitize.js";
 import { formatCount } from "../core/time.js";
 import { copyText } from "./copy.js";
+import { FaultChips } from "./fault_chips.js";
 
 const ANNOUNCE_EVERY_MS = 1000;
 const VIOLATIONS_SHOWN = 5;
-const FAULTS_SHOWN = 2;
 const CHECKS_MAX = 64;
 const EVIDENCE_MAX = 8;
 /** @type {Record<string, string>} */
@@ -27,8 +27,7 @@ export class StatusLineView extends HTMLElement {
     this.summary = el("p", { id: "verdict-text" }, this.lead, this.rest);
     this.connection = el("span", { class: "chip", id: "connection" });
     this.lag = el("span", { class: "chip", id: "lag" });
-    this.faults = el("span", { class: "chip-group", id: "faults" });
-    this.faultsKey = "";
+    this.faults = new FaultChips("faults");
     this.checks = el("button", { class: "chip", id: "checks-chip", hidden: true });
     /** @type {() => void} */
     this.onChecks = () => {};
@@ -38,8 +37,8 @@ export class StatusLineView extends HTMLElement {
 
   connectedCallback() {
     this.append(
-      el("div", { class: "verdict" }, this.summary),
-      el("div", { class: "chips" }, this.checks, this.faults, this.connection, this.lag),
+      this.faults.element, el("div", { class: "verdict" }, this.summary),
+      el("div", { class: "chips" }, this.checks, this.connection, this.lag),
     );
     this.checks.addEventListener("click", () => this.onChecks());
   }
@@ -56,7 +55,7 @@ export class StatusLineView extends HTMLElement {
     const text = sanitize(verdict?.text || waitingText(store), 600);
     this.#drawSummary(text, level, state?.leader ?? null);
     this.#drawConnection(store, now);
-    this.#drawFaults(state);
+    this.faults.draw(state?.faults);
     this.#drawChecks(store);
     drawViolations(state);
     this.#announce(store, text, now);
@@ -84,7 +83,7 @@ export class StatusLineView extends HTMLElement {
     const rate = formatCount(store.rate.perSecond(now));
     const labels = { connecting: "Connecting…", lost: "Disconnected", refused: "Stopped", live: "",
       file: "File" };
-    const paused = store.paused ? "Paused" : "Live";
+    const paused = store.paused ? "Frozen" : "Live";
     setText(this.connection, live ? `${paused} · ${rate} events/s` : labels[store.phase.name]);
     setAttribute(this.connection, "data-phase", store.paused && live ? "paused" : store.phase.name);
     setText(this.lag, live && store.lag >= 0 ? `delay ${formatCount(store.lag)} ms` : "delay –");
@@ -97,22 +96,6 @@ export class StatusLineView extends HTMLElement {
     this.checks.hidden = checks.length === 0;
     setText(this.checks, `Checks: ${summary}`);
     setAttribute(this.checks, "class", /violated/.test(summary) ? "chip chip-bad" : "chip");
-  }
-
-  /** @param {ClusterState|null} state */
-  #drawFaults(state) {
-    const faults = state?.faults ?? [];
-    const key = JSON.stringify(faults);
-    if (key === this.faultsKey) return;
-    this.faultsKey = key;
-    const shown = faults.slice(0, FAULTS_SHOWN).map((fault) => {
-      const label = fault.text || [fault.kind, ...(fault.nodes ?? [])].join(" ");
-      return el("span", { class: "chip chip-warn" }, icon("bolt"), bdi(label, 48));
-    });
-    const more = faults.length - shown.length;
-    const label = `${more} more ${more > 1 ? "faults" : "fault"}`;
-    const rest = more > 0 ? el("span", { class: "chip chip-warn" }, label) : "";
-    this.faults.replaceChildren(...shown, rest);
   }
 
   /**

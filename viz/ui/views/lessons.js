@@ -19,15 +19,13 @@ import { clamp } from "../core/time.js";
  * @property {string} question
  * @property {Reply[]} replies
  */
-/** @typedef {{lessons: Lesson[], nodes: string[], running?: string, prepares?: boolean}} Course */
+/** @typedef {{lessons: Lesson[], running?: string, prepares?: boolean}} Course */
 
 const COMPLETED_KEY = "graftd-lessons";
 /** The interval for polling the progress of a running lesson. */
 const POLL_MS = 200;
 /** A step is played slower or faster than it happened if it would take less or more time. */
 const [STEP_US_MIN, STEP_US_MAX] = [800_000, 4_000_000];
-const EXPERIMENTS = [["kill", "Stop"], ["start", "Start"], ["isolate", "Isolate"],
-  ["clear", "Reconnect"], ["add", "Add a node"], ["put", "Write a key"]];
 
 /**
  * Returns the IDs of the lessons that were completed in this browser.
@@ -55,7 +53,7 @@ export class LessonsView extends HTMLElement {
   constructor() {
     super();
     /** @type {Course} */
-    this.course = { lessons: [], nodes: [] };
+    this.course = { lessons: [] };
     this.completed = loadCompleted();
     this.index = 0;
     /** The step that is shown, counted from 1, or 0 before the lesson is run. */
@@ -83,8 +81,7 @@ export class LessonsView extends HTMLElement {
     this.why = el("p", { role: "status" });
     this.next = el("button", { class: "deed" });
     this.quiz = el("section", {}, this.question, this.replies, this.why, this.next);
-    this.node = el("select", { "aria-label": "node" });
-    this.output = el("span", { role: "status", class: "muted" });
+    this.output = el("p", { role: "status", class: "muted" });
   }
 
   /**
@@ -99,10 +96,6 @@ export class LessonsView extends HTMLElement {
     delegateClick(this, "data-step", (change) => void this.#move(Number(change)));
     delegateClick(this, "data-go", (index) => this.#showLesson(Number(index)));
     delegateClick(this, "data-reply", (index) => this.#onReply(Number(index)));
-    delegateClick(this, "data-free", (action) => {
-      this.#showLesson(this.index);
-      void this.#sendCommand({ action, node: this.node.value, key: "color", value: "green" });
-    });
     this.next.addEventListener("click", () => this.#showLesson(this.index + 1));
   }
 
@@ -118,9 +111,7 @@ export class LessonsView extends HTMLElement {
     if (!this.lesson) return this.append("Start the lessons with: graftd vizor lessons");
     this.append(this.list, this.heading, this.text, this.captionBox,
       el("div", { class: "lesson-buttons" }, this.forward, this.back, this.replay), this.quiz,
-      el("div", { class: "free" }, "Or experiment: ", this.node,
-        ...EXPERIMENTS.map(([action, text]) => el("button", { "data-free": action }, text)),
-        this.output));
+      this.output);
     const next = this.course.lessons.findIndex(({ id }) => !this.completed.includes(id));
     this.#showLesson(Math.max(next, 0));
   }
@@ -181,11 +172,6 @@ export class LessonsView extends HTMLElement {
     this.classList.toggle("started", step > 0);
     this.forward.hidden = isLast;
     this.quiz.hidden = !isLast || this.isWaiting || store.playing;
-    const names = course.nodes.join();
-    if (this.node.dataset["names"] !== names) {
-      this.node.dataset["names"] = names;
-      this.node.replaceChildren(...course.nodes.map((name) => el("option", { value: name }, name)));
-    }
   }
 
   /** Rebuilds the list only if it has changed, so that its buttons keep the focus. */
@@ -226,10 +212,10 @@ export class LessonsView extends HTMLElement {
   async #sendCommand(command) {
     try {
       const body = await (await postJson("api/command", command)).json();
-      setText(this.output, body.error?.message ?? (command["lesson"] ? "" : body.output.trim()));
+      setText(this.output, body.error?.message ?? "");
       await this.#poll();
     } catch {
-      setText(this.output, "vizor is not responding: is graftd vizor lessons still running?");
+      setText(this.output, "vizor is not responding: is it still running?");
     }
   }
 

@@ -7,12 +7,14 @@ import { sizeOf } from "../core/paint.js";
 import { nodeNames, roleLabel, termColor } from "../core/roles.js";
 import { sanitize } from "../core/sanitize.js";
 import { clamp, formatCount } from "../core/time.js";
-import { findLostEntries } from "../core/tree.js";
+import { entryLabel, findLostEntries } from "../core/tree.js";
 import { NODES_SHOWN } from "./cluster.js";
-import { fetchTermEvents } from "../core/search.js";
+import { fetchEntryEvents, fetchTermEvents } from "../core/search.js";
 
-const NAME_PX = 104;
-const CELL_PX = 34;
+const NAME_PX = 84;
+const CELL_PX = 66;
+const CELL_CHARS = 10;
+const LOST_SEARCH_MS = 1000;
 const COLUMNS_MAX = 40;
 
 /** @typedef {import("../core/store.js").Store} Store */
@@ -21,8 +23,8 @@ const COLUMNS_MAX = 40;
 /** @typedef {import("../core/model.js").NodeModel} NodeModel */
 
 /**
- * Shows each node's log as a row of cells. Number and color are the term; a solid border means
- * committed.
+ * Shows each node's log as a row of cells. A cell shows the entry's term and, with a full trace,
+ * its content. A solid border means committed.
  */
 export class LogGridView extends HTMLElement {
   constructor() {
@@ -45,6 +47,7 @@ export class LogGridView extends HTMLElement {
     this.columns = 0;
     this.lost = el("ul", { class: "stories" });
     this.lostKey = "";
+    this.nextLostSearch = 0;
   }
 
   connectedCallback() {
@@ -60,10 +63,9 @@ export class LogGridView extends HTMLElement {
         smallButton("›", "later indexes", () => go(this.first + page())))),
       scrollBox("log-box", "logs", this.table),
       el("p", { class: "note key" },
-        el("span", {}, "number and color: term"),
         el("span", {}, el("i", { class: "k-solid" }), "committed"),
         el("span", {}, el("i", { class: "k-dashed" }), "uncommitted"),
-        el("span", {}, el("i", { class: "k-other" }), "conflicts with leader"),
+        el("span", {}, el("i", { class: "k-other" }), "conflict"),
         el("span", {}, el("i", { class: "k-match" }), "match"),
         el("span", {}, el("i", { class: "k-next" }), "next")), this.lost);
   }
@@ -87,7 +89,7 @@ export class LogGridView extends HTMLElement {
     setText(this.caption, highest === 0 ? "" : caption);
     const leader = state?.leader ? model.nodes.get(state.leader) : undefined;
     const reference = leader?.tip ? model.tree.range(leader.tip, span.first, span.last) : null;
-    let unknown = false;
+    let [lacksTerm, lacksContent] = [false, false];
     names.forEach((name, position) => {
       const row = this.rows[position];
       const own = model.nodes.get(name);
@@ -102,17 +104,24 @@ export class LogGridView extends HTMLElement {
       const peer = leader?.peers.get(name);
       row.cells.forEach((cell, column) => {
         const i = span.first + column;
-        const term = entries.get(i)?.t ?? terms[column] ?? 0;
-        if (i <= node.last && term === 0) unknown = true;
-        drawCell(cell, i, node, term, entries.get(i), reference?.get(i), peer);
+        // A committed entry is the same in every log, which fills in the row of a silent node.
+        const entry = entries.get(i) ?? (i <= node.commit ? reference?.get(i) : undefined);
+        const term = entry?.t ?? terms[column] ?? 0;
+        lacksTerm ||= i <= node.last && term === 0;
+        lacksContent ||= i <= node.last && !entry;
+        drawCell(cell, i, node, term, entry, reference?.get(i), peer);
       });
     });
-    if (unknown) void store.prefetch("terms", fetchTermEvents);
-    if (store.view === "log") this.#drawLost(store);
+    if (lacksTerm) void store.prefetch("terms", fetchTermEvents);
+    if (lacksContent) void store.prefetch("entries", fetchEntryEvents);
+    this.#drawLost(store);
   }
 
   /** @param {Store} store */
   #drawLost(store) {
+    // The search visits every entry, so it does not run for each frame of a live cluster.
+    if (!store.paused && performance.now() < this.nextLostSearch) return;
+    this.nextLostSearch = performance.now() + LOST_SEARCH_MS;
     const branches = findLostEntries(store.model, store.cursorEnd);
     const key = JSON.stringify(branches.map(({ entries, nodes }) => [entries.at(-1)?.h, nodes]));
     if (key === this.lostKey) return;
@@ -187,7 +196,8 @@ function drawCell(cell, i, node, term, entry, reference, peer) {
     present && entry && reference && entry.h !== reference.h ? "other" : "",
     peer && peer.match === i && i > 0 ? "match" : "", peer && peer.next === i ? "next" : "",
   ];
-  setText(cell, present ? String(term || "·") : "");
+  const termText = term > 0 ? `T${term}` : "·";
+  setText(cell, present ? `${termText}\n${entryLabel(entry, CELL_CHARS)}` : "");
   setAttribute(cell, "class", marks.filter(Boolean).join(" ") || null);
   setAttribute(cell, "title", present ? describe(i, term, entry, i <= node.commit) : null);
   setAttribute(cell, "data-n", present && entry ? String(entry.n) : null);

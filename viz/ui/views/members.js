@@ -9,7 +9,6 @@ import { clamp, formatCount, formatSize } from "../core/time.js";
 /**
  * @typedef {{id: string, role: string, current: boolean, quota_bytes: number, at: number[],
  *   problem: string, address: string, version: string, uptime_us: number|null,
- *   agreed_age_us: number|null, scrubbed_age_us: number|null,
  *   certificate_left_us: number|null} & Record<Series, (number|null)[]>} Member
  */
 /**
@@ -95,13 +94,10 @@ function displayedRole({ id, problem, role }, { now, members }) {
  */
 function describeProcess(member) {
   const { address, version, uptime_us: uptime, certificate_left_us: left } = member;
-  const { agreed_age_us: agreed, scrubbed_age_us: scrubbed } = member;
   const expiry = left === null ? "" : left <= 0 ? "certificate expired"
     : `certificate expires in ${formatPeriod(left)}`;
   const parts = [address, version && `version ${version}`,
-    uptime === null ? "" : `up ${formatPeriod(uptime)}`, expiry,
-    agreed === null ? "" : `agreed ${formatPeriod(agreed)} ago`,
-    scrubbed === null ? "" : `scrubbed ${formatPeriod(scrubbed)} ago`];
+    uptime === null ? "" : `up ${formatPeriod(uptime)}`, expiry];
   return sanitize(parts.filter(Boolean).join(" · "));
 }
 

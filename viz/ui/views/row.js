@@ -1,7 +1,7 @@
 // A row of the events table. Rows are pooled and refilled as the table scrolls.
 
 import { el, icon, setAttribute, setIcon, setText } from "../core/dom.js";
-import { FOLD, GAP, INFERRED, LATE, ROUTINE, summaryOf } from "../core/schema.js";
+import { FOLD, GAP, INFERRED, LATE, ROUTINE } from "../core/schema.js";
 import { termColor } from "../core/roles.js";
 import { sanitize } from "../core/sanitize.js";
 import { formatCount, timeOfDay } from "../core/time.js";
@@ -25,10 +25,8 @@ export class RowView {
     this.label = part("word");
     this.flag = part("flag");
     this.text = part("text");
-    this.details = part("details");
-    this.location = part("place");
     this.body = cell("what",
-      this.icon, this.label, this.flag, this.text, this.details, this.location);
+      this.icon, this.label, this.flag, this.text);
     this.element = el("div", { class: "row", role: "row", id: `row-${number}`, hidden: true },
       this.time, this.term, this.node, this.body);
   }
@@ -42,7 +40,7 @@ export class RowView {
    * @param {Row} row
    * @param {import("../core/types.js").Fold|undefined} fold
    * @param {RepeatGroup|undefined} repeated The group that this row represents, if any.
-   * @param {number} maxChars Truncates the description to this length and omits the other details.
+   * @param {number} maxChars Truncates the description to this length and omits the label.
    *   NaN shows everything and leaves clipping to CSS.
    */
   fill(row, fold, repeated, maxChars) {
@@ -81,8 +79,6 @@ export class RowView {
     setText(this.text, sanitize(text, maxChars - flag.length * 1.4));
     if (maxChars) return;
     setText(this.label, sanitize(row.kind.label, 12));
-    setText(this.details, sanitize(summaryOf(row.event.d), 200));
-    setText(this.location, sanitize(row.location, 40));
   }
 
   /**

@@ -1,26 +1,37 @@
 // The space–time diagram. Time runs to the right, each node has a lane colored by its term, and
-// messages are arrows. This file handles zooming, panning and selection.
+// messages are arrows. It shows the exchange at the cursor (core/exchanges.js) or, after zooming
+// and in the lessons, all messages of a time interval.
 
-import { el, muted, panelHead, setText } from "../core/dom.js";
+import { el, muted, panelHead, scrollBox, setAttribute, setText } from "../core/dom.js";
 import { keyButton } from "../core/shortcuts.js";
 import { nodeNames } from "../core/roles.js";
-import { clamp, formatCount } from "../core/time.js";
-import { buildScene, createAxis } from "../core/lanes.js";
-import { CanvasBox, fillCircle, sizeOf, themeColor } from "../core/paint.js";
-import { themeName } from "../core/theme.js";
+import { clamp, clockTime, formatCount, formatDuration } from "../core/time.js";
+import { CLIENT_OPS } from "../core/exchanges.js";
+import { buildExchangeScene, buildScene, placeByCause } from "../core/lanes.js";
+import { sanitize } from "../core/sanitize.js";
+import { entryLabel } from "../core/tree.js";
+import { CanvasBox, fillCircle, sizeOf, syncTheme, themeColor } from "../core/paint.js";
 import { NODES_SHOWN } from "./cluster.js";
 import {
-  BOTTOM, label, LEFT, line, paintArrows, paintBars, paintFaults, paintNames, paintTicks, TOP,
+  BOTTOM, Labels, LEFT, line, paintArrows, paintBars, paintFaults, paintNames, paintTicks, TOP,
 } from "./spacetime_paint.js";
 
 const SPAN_FIRST_US = 700_000;
 const SPAN_MIN_US = 500;
 const SPAN_MAX_US = 600e6;
+const TRACE_HINT = " (messages need -vizor and -trace full)";
 const HIT_PX = 9;
+/** With more messages than this, an interval has no room for their labels. */
+const LABELED_MAX = 80;
+/** The space on each side of an exchange. */
+const INSET_PX = 26;
+/** The width that an arrow needs for its label. */
+const MESSAGE_PX_MIN = 80;
 
 /** @typedef {import("../core/store.js").Store} Store */
 /** @typedef {import("../core/lanes.js").Dot} Dot */
 /** @typedef {import("../core/lanes.js").Scene} Scene */
+/** @typedef {import("../core/exchanges.js").Exchange} Exchange */
 
 export class SpaceTimeView extends HTMLElement {
   constructor() {
@@ -30,7 +41,11 @@ export class SpaceTimeView extends HTMLElement {
     this.span = SPAN_FIRST_US;
     /** The time at the left edge in µs, or null to follow the cursor. @type {number|null} */
     this.start = null;
-    this.steps = false;
+    /** True if an interval is shown even if there is an exchange. */
+    this.byTime = false;
+    this.isLesson = false;
+    /** The version of the entry tree in which #loadExchange() last searched. */
+    this.searchedVersion = 0;
     this.cursor = -1;
     /** @type {import("./spacetime_paint.js").Mark[]} */
     this.marks = [];
@@ -39,14 +54,18 @@ export class SpaceTimeView extends HTMLElement {
     /** @type {() => void} */
     this.onMove = () => {};
     this.key = "";
-    this.axisButton = keyButton("g", "");
+    this.modeButton = keyButton("g", "all by time");
+    this.zoomButtons = el("span", { class: "tail" },
+      keyButton("s", "−"), keyButton("w", "+"), keyButton("f", "fit"));
   }
 
   connectedCallback() {
-    this.append(panelHead("Messages", this.legend, el("span", { class: "tail" }, this.axisButton,
-      keyButton("s", "−"), keyButton("w", "+"), keyButton("f", "fit"))), this.picture.box);
+    this.append(panelHead("Messages", this.legend,
+      el("span", { class: "tail" }, this.zoomButtons, this.modeButton)),
+    scrollBox("picture-box", "message diagram", this.picture.box));
     const { canvas } = this.picture;
     canvas.addEventListener("wheel", (wheel) => {
+      if (this.zoomButtons.hidden) return;
       wheel.preventDefault();
       if (Math.abs(wheel.deltaX) > Math.abs(wheel.deltaY)) this.pan(wheel.deltaX / 600);
       else this.zoom(wheel.deltaY > 0 ? 1.25 : 0.8);
@@ -100,6 +119,7 @@ export class SpaceTimeView extends HTMLElement {
    * @param {number} factor
    */
   zoom(factor) {
+    this.byTime = true;
     const before = this.span;
     this.span = clamp(this.span * factor, SPAN_MIN_US, SPAN_MAX_US);
     if (this.start !== null) this.start += (before - this.span) / 2;
@@ -118,8 +138,8 @@ export class SpaceTimeView extends HTMLElement {
     this.#invalidate();
   }
 
-  toggleAxis() {
-    this.steps = !this.steps;
+  toggleMode() {
+    this.byTime = !this.byTime;
     this.#invalidate();
   }
 
@@ -141,17 +161,17 @@ export class SpaceTimeView extends HTMLElement {
   }
 
   /**
-   * The state saved in links: the span, the start (0 to follow the cursor), and 1 for even spacing.
+   * The state saved in links: the span, the start (0 to follow the cursor), and 1 for `byTime`.
    * @returns {(number|undefined)[]}
    */
   get viewState() {
-    return [this.span, this.start ?? 0, Number(this.steps)];
+    return [this.span, this.start ?? 0, Number(this.byTime)];
   }
 
-  set viewState([span = SPAN_FIRST_US, start, steps]) {
+  set viewState([span = SPAN_FIRST_US, start, byTime]) {
     this.span = clamp(span, SPAN_MIN_US, SPAN_MAX_US);
     this.start = start || null;
-    this.steps = Boolean(steps);
+    this.byTime = Boolean(byTime);
   }
 
   /** @param {Store} store */
@@ -159,23 +179,96 @@ export class SpaceTimeView extends HTMLElement {
     if (sizeOf(this.picture.box).width === 0 || store.journal.end === 0) return;
     const start = this.#leftEdge(store);
     if (!Number.isFinite(start)) return;
-    const key = [start, this.span, this.steps, store.cursorEnd, store.onlyCauses, store.journal.end,
-      store.generation, themeName()].join(" ");
+    // The lessons are about heartbeats and timeouts too.
+    const isLesson = store.view === "lesson";
+    if (isLesson !== this.isLesson) this.byTime = this.isLesson = isLesson;
+    const exchange = this.byTime ? undefined : store.replay.exchanges.before(store.cursorEnd);
+    if (!this.byTime && !exchange) this.#loadExchange(store);
+    const events = exchange?.events().filter(({ n }) => n < (store.paused?.n ?? Infinity)) ?? [];
+    const names = nodeNames(store.shownState).slice(0, NODES_SHOWN);
+    const content = exchange ? [titleOf(exchange, store), exchange.origin.n, events.length]
+      : [start, this.span, store.cursorEnd, store.journal.end];
+    const key = [content, names, store.selected, store.onlyCauses, store.generation, syncTheme()]
+      .join(" ");
     if (key === this.key) return;
     this.key = key;
+    this.zoomButtons.hidden = exchange !== undefined;
+    setAttribute(this.modeButton, "aria-pressed", this.byTime);
     const context = this.picture.begin();
     if (!context) return;
-    const names = nodeNames(store.shownState).slice(0, NODES_SHOWN);
+    if (exchange) this.#drawExchange(context, store, names, exchange, events);
+    else this.#drawInterval(context, store, names, start);
+  }
+
+  /**
+   * Loads the latest write or election if it precedes the loaded events, as after a reload.
+   * @param {Store} store
+   */
+  #loadExchange(store) {
+    const { entries, version } = store.replay.tree;
+    if (store.paused || version === this.searchedVersion) return;
+    if (!store.mayLoadEarlier(Date.now())) return;
+    this.searchedVersion = version;
+    const latest = [...entries.values()].filter(({ op }) => [...CLIENT_OPS, "noop"].includes(op))
+      .reduce((highest, { n }) => Math.max(highest, n), -1);
+    if (latest >= 0) void store.loadAround(latest);
+  }
+
+  /**
+   * @param {CanvasRenderingContext2D} context
+   * @param {Store} store
+   * @param {string[]} names
+   * @param {Exchange} exchange
+   * @param {import("../core/types.js").ClusterEvent[]} events
+   */
+  #drawExchange(context, store, names, exchange, events) {
+    const { width, height } = this.picture;
+    const { positions, length, afterPauses } = placeByCause(events);
+    this.style.setProperty("--needed", `${Math.round(length * MESSAGE_PX_MIN)}px`);
+    const scale = (width - LEFT - 2 * INSET_PX) / Math.max(length, 2);
+    const axis = (/** @type {number} */ _, /** @type {number} */ n) => {
+      const position = positions.get(n);
+      if (position === undefined) return n < 0 ? LEFT : width;
+      return LEFT + INSET_PX + position * scale;
+    };
+    const [first = exchange.origin, last = first] = [events[0], events.at(-1)];
+    const times = new Labels(context, width);
+    context.strokeStyle = themeColor("line");
+    context.lineWidth = 1;
+    const commit = events.find(({ type }) => type === "commit") ?? last;
+    for (const { at, n } of new Set([first, commit, ...afterPauses])) {
+      const x = axis(at, n);
+      const text = n === first.n ? clockTime(at / 1000) : `+${formatDuration(at - first.at)}`;
+      line(context, x, TOP, x, height - BOTTOM);
+      times.paint(text, themeColor("muted"), [[x, height - 12]]);
+    }
+    const scene = buildExchangeScene(store, exchange, events, names);
+    const hint = scene.arrows.length === 0 && exchange.entry.i === 0 ? TRACE_HINT : "";
+    setText(this.legend, titleOf(exchange, store) + hint);
+    this.#paint(context, store, scene, names, axis);
+    if (positions.has(store.selected)) this.#paintCursor(context, axis(0, store.selected));
+  }
+
+  /**
+   * @param {CanvasRenderingContext2D} context
+   * @param {Store} store
+   * @param {string[]} names
+   * @param {number} start
+   */
+  #drawInterval(context, store, names, start) {
+    const { width, height } = this.picture;
     const scene = buildScene(store, start, start + this.span, names);
-    this.#paint(context, store, scene, names);
-    setText(this.axisButton, this.steps ? "equal steps" : "by time");
+    const axis = (/** @type {number} */ us) =>
+      LEFT + ((us - start) / this.span) * (width - 10 - LEFT);
     const hidden = scene.hiddenHeartbeats > 0
       ? ` · ${formatCount(scene.hiddenHeartbeats)} heartbeats hidden` : "";
-    const hint = scene.arrows.length + scene.hiddenHeartbeats === 0
-      ? " (needs -vizor and -trace full)" : hidden;
-    const text = `${spanText(this.span)} · ${formatCount(scene.arrows.length)} messages${hint}`;
-    setText(this.legend, text);
-    this.picture.describe(`space–time diagram of ${names.length} nodes: ${text}`);
+    const hint = scene.arrows.length + scene.hiddenHeartbeats === 0 ? TRACE_HINT : hidden;
+    setText(this.legend,
+      `${spanText(this.span)} · ${formatCount(scene.arrows.length)} messages${hint}`);
+    paintFaults(context, scene, axis, height);
+    paintTicks(context, start, this.span, axis, height, store.journal.timeAt(store.journal.first));
+    this.#paint(context, store, scene, names, axis);
+    this.#paintCursor(context, axis(store.cursorAt));
   }
 
   /**
@@ -183,43 +276,54 @@ export class SpaceTimeView extends HTMLElement {
    * @param {Store} store
    * @param {Scene} scene
    * @param {string[]} names
+   * @param {(us: number, n: number) => number} axis
    */
-  #paint(context, store, scene, names) {
+  #paint(context, store, scene, names, axis) {
     const { width, height } = this.picture;
     const right = width - 10;
     const lane = (/** @type {number} */ at) =>
-      TOP + ((at + 0.5) * (height - TOP - BOTTOM)) / Math.max(names.length, 1);
-    const start = this.start ?? 0;
-    const axis = createAxis(scene, start, start + this.span, LEFT, right, this.steps);
-    paintFaults(context, scene, axis, height);
-    if (!this.steps) paintTicks(context, start, this.span, axis, height, store.journal.timeAt(
-      store.journal.first));
+      TOP + ((at + 0.3) * (height - TOP - BOTTOM)) / (Math.max(names.length, 1) - 0.4);
     context.save();
     context.beginPath();
     context.rect(LEFT - 4, 0, right - LEFT + 8, height);
     context.clip();
     paintBars(context, scene, axis, lane);
     const chain = new Set(store.chain);
+    const labels = new Labels(context, right);
     this.marks = paintArrows(context, store, scene.arrows, axis, lane, chain);
-    this.#paintDots(context, scene, axis, lane, chain, store);
+    this.#paintDots(labels, scene, axis, lane, chain, store);
+    const arrows = scene.arrows.filter(({ label, sent }) =>
+      label !== "" && (!store.onlyCauses || chain.has(sent)));
+    if (arrows.length <= LABELED_MAX) {
+      for (const arrow of arrows) labels.paintOnArrow(arrow, axis, lane);
+    }
     context.restore();
-    paintNames(context, names, lane);
-    const x = axis(store.cursorAt, store.cursor);
-    if (x < LEFT - 1 || x > right + 1) return;
-    context.strokeStyle = themeColor("info");
-    context.lineWidth = 2;
-    line(context, x, 4, x, height - BOTTOM + 4);
+    paintNames(context, names, scene, lane);
+    this.picture.describe(`space–time diagram of ${names.length} nodes: ` +
+      [this.legend.textContent, ...labels.painted.map(({ text }) => text)].join("; "));
   }
 
   /**
    * @param {CanvasRenderingContext2D} context
+   * @param {number} x
+   */
+  #paintCursor(context, x) {
+    if (x < LEFT - 1) return;
+    context.strokeStyle = themeColor("info");
+    context.lineWidth = 2;
+    line(context, x, 4, x, this.picture.height - BOTTOM + 4);
+  }
+
+  /**
+   * @param {Labels} labels
    * @param {Scene} scene
    * @param {(us: number, n: number) => number} axis
    * @param {(lane: number) => number} lane
    * @param {Set<number>} chain
    * @param {Store} store
    */
-  #paintDots(context, scene, axis, lane, chain, store) {
+  #paintDots(labels, scene, axis, lane, chain, store) {
+    const { context } = labels;
     const colorOf = (/** @type {Dot} */ dot) => themeColor(dot.bad ? "bad" : "text");
     const faded = (/** @type {Dot} */ dot) => store.onlyCauses && !chain.has(dot.n);
     for (const dot of scene.dots) {
@@ -236,19 +340,24 @@ export class SpaceTimeView extends HTMLElement {
     // Place the labels of new leaders first, because a label that would overlap another is dropped.
     const named = scene.dots.filter((dot) => dot.label !== "" && !faded(dot));
     named.sort((a, b) => Number(/^leader/.test(b.label)) - Number(/^leader/.test(a.label)));
-    /** @type {[number, number, number][]} */
-    const taken = [];
     for (const dot of named) {
-      const { width } = context.measureText(dot.label);
-      const at = axis(dot.at, dot.n);
-      // Put the label left of the dot if it would extend past the right edge.
-      const x = at + width + 10 > this.picture.width - 10 ? at - width - 8 : at + 6;
-      const end = x + width + 8;
-      if (taken.some(([on, from, to]) => on === dot.lane && x < to && end > from)) continue;
-      taken.push([dot.lane, x, end]);
-      context.fillStyle = colorOf(dot);
-      label(context, dot.label, x, lane(dot.lane) - 12);
+      const [x, y] = [axis(dot.at, dot.n), lane(dot.lane)];
+      labels.paint(dot.label, colorOf(dot), [[x, y - 13], [x, y + 13]]);
     }
+  }
+}
+
+/**
+ * @param {Exchange} exchange
+ * @param {Store} store
+ */
+function titleOf({ kind, origin, term, entry, marks }, { replay }) {
+  switch (kind) {
+    case "write": return `Write of ${entryLabel(replay.tree.entries.get(entry.h), 30)}`;
+    case "election": return `Election for term ${term}`;
+    case "pre-vote": return `Pre-vote: ${sanitize(origin.node, 24)} asks whether it could win`;
+    case "catch-up":
+      return `Catch-up of ${sanitize([...new Set(marks.map(({ node }) => node))].join(", "), 40)}`;
   }
 }
 

@@ -10,6 +10,10 @@ export const TOP = 22;
 export const BOTTOM = 22;
 /** Lines are clipped at this x coordinate, which is beyond the width of any canvas. */
 const CLIP_PX = 9999;
+const HEAD_PX = 10;
+const LABEL_PX = 13;
+/** The width of the arrow of a message that has not arrived. */
+const PENDING_PX = 70;
 
 /** @typedef {import("../core/lanes.js").Scene} Scene */
 /**
@@ -19,13 +23,20 @@ const CLIP_PX = 9999;
 /**
  * @param {CanvasRenderingContext2D} context
  * @param {string[]} names
+ * @param {Scene} scene
  * @param {(lane: number) => number} lane
  */
-export function paintNames(context, names, lane) {
+export function paintNames(context, names, scene, lane) {
   context.font = `600 ${FONT}`;
   context.fillStyle = themeColor("text");
   names.forEach((name, i) => context.fillText(sanitize(name, 9), 8, lane(i) + 4));
   context.font = FONT;
+  context.fillStyle = themeColor("bad");
+  names.forEach((_, i) => {
+    const bars = scene.bars.filter((bar) => bar.lane === i);
+    const isSilent = bars.length > 0 && bars.every(({ alive }) => !alive);
+    if (isSilent) context.fillText("silent", 8, lane(i) + 16);
+  });
 }
 
 /**
@@ -76,9 +87,9 @@ export function paintFaults(context, scene, axis, height) {
 export function paintBars(context, scene, axis, lane) {
   for (const bar of scene.bars) {
     const [x1, x2, y] = [axis(bar.from, bar.fromN), axis(bar.to, bar.toN), lane(bar.lane)];
-    const thick = bar.role === "leader" ? 9 : bar.role.endsWith("candidate") ? 6 : 4;
+    const thick = bar.role === "leader" ? 8 : bar.role.endsWith("candidate") ? 6 : 4;
     context.fillStyle = termFill(bar.term);
-    context.globalAlpha = bar.alive ? 1 : 0.25;
+    context.globalAlpha = bar.alive ? 0.6 : 0.15;
     context.fillRect(x1, y - thick / 2, Math.max(x2 - x1, 1), thick);
     context.globalAlpha = 1;
     if (bar.role !== "leader" || !bar.alive) continue;
@@ -109,19 +120,14 @@ export function paintArrows(context, store, arrows, axis, lane, chain) {
   /** @type {Mark[]} */
   const marks = [];
   for (const arrow of arrows) {
-    const [x1, y1] = [axis(arrow.sentAt, arrow.sent), lane(arrow.from)];
-    // A dropped message ends about halfway.
-    const part = arrow.lost ? 0.55 : 1;
-    const x2 = x1 + Math.max(axis(arrow.endAt, arrow.end) - x1, 0) * part;
-    const y2 = y1 + (lane(arrow.to) - y1) * part;
+    const { x1, y1, x2, y2 } = endsOf(arrow, axis, lane);
     marks.push({ x: x1, y: y1, n: arrow.sent }, { x: x2, y: y2, n: arrow.end },
       { x: (x1 + x2) / 2, y: (y1 + y2) / 2, n: arrow.sent });
     const inChain = chain.has(arrow.sent) && chain.has(arrow.end);
     // Arrows outside the causal chain fade most, then those after the cursor, then heartbeats.
     const faded = store.onlyCauses && !inChain;
     const alpha = faded ? 0.08 : arrow.sent >= store.cursorEnd ? 0.3 : arrow.routine ? 0.55 : 1;
-    const color = themeColor(arrow.lost ? "bad" : arrow.routine ? "edge"
-      : /Vote/.test(arrow.kind) ? "store" : "info");
+    const color = colorOf(arrow);
     if (many && !inChain && !arrow.lost) {
       addClippedLine((paths[color + alpha] ??= [new Path2D(), color, alpha])[0], x1, y1, x2, y2);
     } else above.push(() => {
@@ -129,7 +135,8 @@ export function paintArrows(context, store, arrows, axis, lane, chain) {
       context.globalAlpha = alpha;
       context.lineWidth = inChain ? 3 : arrow.routine ? 1 : 1.5;
       // Replies use long dashes, because many short ones take as long to paint as everything else.
-      context.setLineDash(arrow.lost ? [2, 3] : arrow.reply ? [12, 6] : []);
+      if (arrow.reply) context.setLineDash([12, 6]);
+      if (arrow.lost || arrow.end < 0) context.setLineDash([2, 3]);
       line(context, x1, y1, x2, y2);
       context.setLineDash([]);
       if (arrow.lost) cross(context, x2, y2);
@@ -146,6 +153,84 @@ export function paintArrows(context, store, arrows, axis, lane, chain) {
   return marks;
 }
 
+/** @param {import("../core/lanes.js").Arrow} arrow */
+function colorOf({ lost, routine, kind }) {
+  if (lost) return themeColor("bad");
+  if (routine) return themeColor("edge");
+  return themeColor(/Vote/.test(kind) ? "store" : "info");
+}
+
+/**
+ * Returns the ends of an arrow. A message that has not arrived ends short of its recipient's lane.
+ * @param {import("../core/lanes.js").Arrow} arrow
+ * @param {(us: number, n: number) => number} axis
+ * @param {(lane: number) => number} lane
+ */
+function endsOf({ sent, sentAt, end, endAt, from, to, lost }, axis, lane) {
+  const [x1, y1] = [axis(sentAt, sent), lane(from)];
+  const part = lost || end < 0 ? 1 - 0.45 / Math.max(Math.abs(to - from), 1) : 1;
+  const width = end < 0 ? PENDING_PX : Math.max(axis(endAt, end) - x1, 0);
+  return { x1, y1, x2: x1 + width * part, y2: y1 + (lane(to) - y1) * part };
+}
+
+/** Paints labels so that none covers another. A label for which no place is free is omitted. */
+export class Labels {
+  /**
+   * @param {CanvasRenderingContext2D} context
+   * @param {number} right
+   */
+  constructor(context, right) {
+    this.context = context;
+    this.right = right;
+    /** @type {{x: number, y: number, width: number, text: string}[]} */
+    this.painted = [];
+  }
+
+  /**
+   * @param {string} text
+   * @param {string} color
+   * @param {[number, number][]} places The possible centers, best first.
+   */
+  paint(text, color, places) {
+    const { context, painted } = this;
+    const width = context.measureText(text).width + 6;
+    const box = places
+      .map(([x, y]) => ({ x: clamp(x - width / 2, LEFT - 4, this.right - width), y, width, text }))
+      .find(({ x, y }) => painted.every((other) =>
+        Math.abs(other.y - y) >= LABEL_PX || x >= other.x + other.width || other.x >= x + width));
+    if (!box) return;
+    painted.push(box);
+    context.globalAlpha = 0.9;
+    context.fillStyle = themeColor("page");
+    context.fillRect(box.x, box.y - LABEL_PX / 2, width, LABEL_PX);
+    context.globalAlpha = 1;
+    context.fillStyle = color;
+    context.fillText(text, box.x + 3, box.y + 4);
+  }
+
+  /**
+   * Labels an arrow near the follower's lane, where the arrows of a broadcast are far apart.
+   * @param {import("../core/lanes.js").Arrow} arrow
+   * @param {(us: number, n: number) => number} axis
+   * @param {(lane: number) => number} lane
+   */
+  paintOnArrow(arrow, axis, lane) {
+    const { x1, y1, x2, y2 } = endsOf(arrow, axis, lane);
+    const height = Math.max(Math.abs(y2 - y1), 1);
+    const middle = (lane(1) - lane(0)) / 2;
+    const onArrow = (/** @type {number} */ distance) => {
+      const part = arrow.reply ? distance / height : 1 - distance / height;
+      return /** @type {[number, number]} */ ([x1 + (x2 - x1) * part, y1 + (y2 - y1) * part]);
+    };
+    const places = [middle, middle - LABEL_PX, middle + LABEL_PX, middle * 3]
+      .filter((distance) => distance < height).map(onArrow);
+    // The arrows of delayed messages converge on their recipient instead.
+    if (x2 - x1 > this.right / 3) places.unshift(onArrow(height * 0.4));
+    if (arrow.lost || arrow.end < 0) places.unshift([x2, y2 + Math.sign(y2 - y1) * 12]);
+    this.paint(arrow.label, colorOf(arrow), places);
+  }
+}
+
 /**
  * @param {CanvasRenderingContext2D} context
  * @param {number} x1
@@ -157,8 +242,8 @@ function arrowHead(context, x1, y1, x2, y2) {
   const angle = Math.atan2(y2 - y1, x2 - x1);
   context.beginPath();
   context.moveTo(x2, y2);
-  context.lineTo(x2 - 7 * Math.cos(angle - 0.35), y2 - 7 * Math.sin(angle - 0.35));
-  context.lineTo(x2 - 7 * Math.cos(angle + 0.35), y2 - 7 * Math.sin(angle + 0.35));
+  context.lineTo(x2 - HEAD_PX * Math.cos(angle - 0.35), y2 - HEAD_PX * Math.sin(angle - 0.35));
+  context.lineTo(x2 - HEAD_PX * Math.cos(angle + 0.35), y2 - HEAD_PX * Math.sin(angle + 0.35));
   context.fill();
 }
 
@@ -171,23 +256,6 @@ function cross(context, x, y) {
   context.lineWidth = 2;
   line(context, x - 3.5, y - 3.5, x + 3.5, y + 3.5);
   line(context, x + 3.5, y - 3.5, x - 3.5, y + 3.5);
-}
-
-/**
- * Paints text on a background, so that the lines behind it do not obscure it.
- * @param {CanvasRenderingContext2D} context
- * @param {string} text
- * @param {number} x
- * @param {number} y
- */
-export function label(context, text, x, y) {
-  const color = context.fillStyle;
-  context.globalAlpha = 0.85;
-  context.fillStyle = themeColor("page");
-  context.fillRect(x - 2, y - 10, context.measureText(text).width + 4, 13);
-  context.globalAlpha = 1;
-  context.fillStyle = color;
-  context.fillText(text, x, y);
 }
 
 /**

@@ -55,11 +55,11 @@ export function createUrlSync(store, events, spacetime, grid) {
      * Restores the zoom and scroll positions. Call it after the linked event has been selected.
      * @param {number[]} viewState The numbers that buildHash() saved.
      */
-    restore([open, causes, offset = 0, span, start, steps, first]) {
+    restore([open, causes, offset = 0, span, start, byTime, first]) {
       if (store.selected < 0 || !span) return;
       store.open = Boolean(open);
       store.onlyCauses = Boolean(causes);
-      spacetime.viewState = [span, start, steps];
+      spacetime.viewState = [span, start, byTime];
       spacetime.cursor = store.cursor;
       grid.pinnedFirst = first || null;
       events.offset = offset;
