@@ -124,9 +124,9 @@ test("the home view shows a leader change", async () => {
     await waitForText(page, ".open-incident", /Ongoing[^]*node0 stopped. node2 took over after 36/);
     await until("announce the change to screen readers", async () =>
       (await page.textContent("#announcer")) === "node0 is down. node2 is the leader.");
-    assert.equal(await page.getAttribute(".is-leader", "data-member"), "node2");
+    assert.equal(await page.getAttribute("#headline", "data-leader"), "node2");
     vizor.updateTimeline({ now: idle.now });
-    await waitForText(page, '[data-member="node0"] .disc i', /^\d+$/);
+    await waitForText(page, "#headline", /All is well/);
   });
 });
 
@@ -139,7 +139,7 @@ test("selecting a step shows the cluster at that time, and the user can return t
     await until("show the step", async () =>
       (await headline(page)) === "node2 became leader in term 3.");
     assert.match(await page.innerText("#source"), /Viewing 21:25:45\.50\s+Back to now/);
-    assert.equal(await page.getAttribute(".is-leader", "data-member"), "node2");
+    assert.equal(await page.getAttribute("#headline", "data-leader"), "node2");
     await until("put the step in the URL", () => /row=2/.test(page.url()));
     const { hash } = new URL(page.url());
     const other = await newTab(url + hash);

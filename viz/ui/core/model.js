@@ -305,9 +305,7 @@ export class ClusterModel {
    * @param {Record<string, any>} d
    */
   #applyStart(name, node, d) {
-    for (const [key, fault] of this.faults) {
-      if (fault.node === name && !fault.isExternal) this.faults.delete(key);
-    }
+    this.#endFaultsOfProcess(name);
     const restored = d["restored"] ?? {};
     const { seenAt, inc, run } = node;
     Object.assign(node, new NodeModel(), { role: "follower", seenAt, inc, run,
@@ -370,7 +368,10 @@ export class ClusterModel {
     const id = asString(d["id"]);
     const node = this.#nameOf(faultTarget(event));
     const killed = event.type === "fault.begin" && d["kind"] === "kill" && this.nodes.get(node);
-    if (killed) Object.assign(killed, { stopped: true, timerUs: 0 });
+    if (killed) {
+      Object.assign(killed, { stopped: true, timerUs: 0 });
+      this.#endFaultsOfProcess(node);
+    }
     // The node and the fault injector report the same fault. The injector may know only an address.
     const [key, existing] = [...this.faults].find(([, other]) => other.id === id &&
       (other.node === node || !this.nodes.has(other.node) || !this.nodes.has(node))) ?? [];
@@ -381,6 +382,13 @@ export class ClusterModel {
       peer: this.#nameOf(asString(d["params"]?.["peer"]) || "*"),
       isExternal: event.node !== node && !NODE_FAULTS.includes(d["kind"]),
       text: this.#withNames(describeFault(event)) });
+  }
+
+  /** @param {string} name */
+  #endFaultsOfProcess(name) {
+    for (const [key, fault] of this.faults) {
+      if (fault.node === name && !fault.isExternal) this.faults.delete(key);
+    }
   }
 
   /**

@@ -225,7 +225,12 @@ class NodeRow {
   /** The buttons act on the present, even while the views show the past. */
   #drawButtons() {
     const { nodes = {}, faults = [] } = store.latest ?? {};
-    const alive = nodes[this.name]?.alive;
+    const { live } = store.replay;
+    let alive = nodes[this.name]?.alive;
+    // vizor also calls a node silent if only its peers do not hear from it.
+    if (alive === "silent" && store.latest?.leader) {
+      alive = live.nodes.get(this.name)?.aliveAt(live.at);
+    }
     // A silent node may be dead or frozen, so it can be restarted and resumed.
     const restarts = (alive === "stopped" || alive === "silent") &&
       (timeline.isDemo || timeline.hasLessons);
