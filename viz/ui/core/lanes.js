@@ -1,7 +1,7 @@
 // Computes the contents of the space–time diagram for an exchange or a time interval: role bars,
 // message arrows, event dots and fault bands. Uses no DOM; views/spacetime.js paints the result.
 
-import { describeFault, isReply, ROUTINE } from "./schema.js";
+import { describeFault, faultTarget, isReply, ROUTINE } from "./schema.js";
 import { sanitize } from "./sanitize.js";
 import { formatDuration } from "./time.js";
 import { entryLabel } from "./tree.js";
@@ -45,7 +45,7 @@ const BAD_DOTS = ["log.truncate", "node.stop", "check.violation"];
  */
 /** @typedef {Interval & {lane: number, term: number, role: string, alive: boolean}} Bar */
 /** @typedef {{lane: number, at: number, n: number, label: string, bad: boolean}} Dot */
-/** @typedef {Interval & {id: string, text: string}} Band */
+/** @typedef {Interval & {id: string, node: string, text: string}} Band */
 /**
  * @typedef {object} Scene
  * @property {Arrow[]} arrows
@@ -151,8 +151,8 @@ class SceneBuilder {
         node.aliveAt(this.from) === "up");
     }
     for (const fault of model.faults.values()) {
-      this.bands.set(fault.id, { id: fault.id, text: fault.text, from: this.from, to: this.to,
-        fromN: first, toN: this.scene.last });
+      this.bands.set(fault.id, { id: fault.id, node: fault.node, text: fault.text,
+        from: this.from, to: this.to, fromN: first, toN: this.scene.last });
     }
   }
 
@@ -186,6 +186,11 @@ class SceneBuilder {
     if (!inside) return;
     const lane = this.lanes.get(String(event.node));
     if (type.startsWith("fault.")) this.#addFault(event, type, d);
+    if (type === "node.start") {
+      for (const band of this.bands.values()) {
+        if (band.node === event.node) this.#addFault(event, "fault.end", band);
+      }
+    }
     if (lane === undefined) return;
     const bar = this.bars.get(lane);
     let role = bar?.role ?? "unknown";
@@ -242,7 +247,7 @@ class SceneBuilder {
     if (open) this.scene.faults.push(open);
     this.bands.delete(id);
     if (type !== "fault.begin") return;
-    this.bands.set(id, { id, text: describeFault(event),
+    this.bands.set(id, { id, node: faultTarget(event), text: describeFault(event),
       from: event.at, to: this.to, fromN: event.n, toN: this.scene.last });
   }
 

@@ -3,11 +3,13 @@
 
 import { histogramBars, ordinalAt } from "../core/histogram.js";
 import { el, icon, iconPath, setAttribute, setIcon, setText } from "../core/dom.js";
+import { ClusterModel } from "../core/model.js";
 import { ELECTION, FAULT, NOTABLE, PRESENT, VIOLATION } from "../core/schema.js";
 import { keyButton } from "../core/shortcuts.js";
 import { CanvasBox, fillCircle, sizeOf, themeColor } from "../core/paint.js";
 import { fetchJson } from "../core/source.js";
 import { clamp, formatCount, timeOfDay } from "../core/time.js";
+import { EntryTree } from "../core/tree.js";
 
 const BAR_PX = 3;
 const HISTOGRAM_EVERY_MS = 5000;
@@ -222,24 +224,24 @@ export class ScrubberView extends HTMLElement {
    * @param {number} base
    */
   #paintFaults(context, store, base) {
-    const open = new Map();
+    const model = new ClusterModel(new EntryTree());
+    let previous = 0;
     const band = (/** @type {number} */ from, /** @type {number} */ to) => {
       context.fillStyle = themeColor("bad-ground");
       context.fillRect(from, 0, Math.max(to - from, 2), base);
     };
     for (const mark of this.marks) {
-      if (!(mark.flags & FAULT)) continue;
-      // Match by fault ID, because both the node and the fault injector report the same fault.
-      const { type = "", d } = store.journal.event(mark.n) ?? {};
-      const id = d?.["id"];
-      if (type === "fault.begin" && !open.has(id)) open.set(id, mark.x);
-      if (type === "fault.end" && open.has(id)) band(open.get(id), mark.x);
-      if (type === "fault.end") open.delete(id);
+      const event = store.journal.event(mark.n);
+      if (!event || !(mark.flags & FAULT)) continue;
+      if (model.faults.size > 0) band(previous, mark.x);
+      model.apply(event);
+      previous = mark.x;
+      const { type } = event;
       if (!type.startsWith("node.")) continue;
       context.fillStyle = themeColor(type === "node.stop" ? "bad" : "edge");
       context.fillRect(mark.x - 1, 2, 2, 8);
     }
-    for (const from of open.values()) band(from, this.picture.width);
+    if (model.faults.size > 0) band(previous, this.picture.width);
   }
 }
 
