@@ -157,7 +157,7 @@ test("a delay is called a delay, and the diagram shows how long messages take", 
     await press(page, "Delay 10 s", leader);
     await student.reads("#latest-incident", "delay");
     await student.assertAvailable([leader]);
-    await waitForDiagram(page, /· 10\ss/);
+    await waitForDiagram(page, /Write/, /· 1\d\ss/);
     assert.doesNotMatch(await page.innerText(".now"), /firewall|1 may fail/);
     await student.repair("Heal");
   }));
@@ -185,7 +185,7 @@ test("old links open the overview, and the lessons are one click away", { skip }
       await page.goto(`${demo.url}#view=${view}`);
       await page.waitForSelector('body[data-view="overview"]');
     }
-    await page.click("text=Learn Raft");
+    await page.click(".tools >> text=Learn Raft");
     await page.getByRole("button", { name: "Stop the leader" }).waitFor();
     await page.click("#back");
     await page.getByRole("button", { name: "Heal" }).waitFor();

@@ -14,7 +14,7 @@ const IN_FLIGHT_MAX = 8192;
 const NODES_MAX = 64;
 /** The number of recent exchanges that can still grow, because writes overlap. */
 const OPEN_MAX = 8;
-/** A catch-up this soon after an election or another catch-up is part of it. */
+/** A catch-up this soon after another one is part of it. */
 const JOIN_US = 1_000_000;
 export const CLIENT_OPS = ["put", "del", "txn"];
 
@@ -85,8 +85,8 @@ export class Exchanges {
   #inFlight = new Map();
   /** @type {Map<string, Recent>} */
   #nodes = new Map();
-  /** True if no exchange has begun since the latest fault. */
-  #followsFault = false;
+  /** What last happened since the latest exchange began. @type {"nothing"|"fault"|"repair"} */
+  #since = "nothing";
 
   /**
    * Returns the last exchange that began before ordinal `end`, if any.
@@ -112,16 +112,20 @@ export class Exchanges {
         recent.truncation = event;
         return;
       case "fault.begin": case "node.stop":
-        this.#followsFault = true;
+        this.#since = "fault";
+        return;
+      case "fault.end":
+        this.#since = "repair";
         return;
       case "node.start":
+        this.#since = "repair";
         this.#nodes.delete(event.node);
     }
   }
 
   /** @param {Exchange} exchange */
   #begin(exchange) {
-    this.#followsFault = false;
+    this.#since = "nothing";
     if (this.#list.length >= EXCHANGES_MAX) this.#list.splice(0, EXCHANGES_MAX / 2);
     this.#list.push(exchange);
     return exchange;
@@ -174,6 +178,7 @@ export class Exchanges {
    * @param {Recent} recent
    */
   #onPreVote(message, recent) {
+    // A pre-candidate begins further rounds without a role change.
     if (!recent.preVote || recent.preVote.origin.cause !== message.send.cause) {
       recent.preVote = new Exchange("pre-vote", message.send);
     }
@@ -205,7 +210,7 @@ export class Exchanges {
     if (d["to"] === "pre-candidate") {
       recent.preVote = new Exchange("pre-vote", event);
       recent.preVote.addMark(event);
-      if (this.#followsFault) this.#begin(recent.preVote);
+      if (this.#since === "fault") this.#begin(recent.preVote);
     } else if (d["to"] === "candidate" || d["to"] === "leader") {
       const preVote = d["why"] === "pre-vote-won" ? recent.preVote : undefined;
       const election = this.#electionOf(event) ??
@@ -247,11 +252,13 @@ export class Exchanges {
    * @param {Recent} recent
    */
   #onCatchUp(event, recent) {
-    const latest = this.#list.at(-1);
-    const joins = latest && ["election", "catch-up"].includes(latest.kind) &&
-      event.at - latest.origin.at < JOIN_US;
-    const exchange = joins ? latest
-      : this.#begin(new Exchange("catch-up", recent.received?.end ?? event));
+    let exchange = this.#list.at(-1);
+    const continues = exchange?.kind === "catch-up" && event.at - exchange.origin.at < JOIN_US;
+    if (!exchange || exchange.kind === "pre-vote" || (this.#since === "repair" && !continues)) {
+      exchange = this.#begin(new Exchange("catch-up", recent.received?.end ?? event));
+    }
+    // Without a repair, the follower is merely slow, and this completes the write or the election.
+    if (exchange.kind !== "catch-up" && event.d?.["first"] > exchange.entry.i) return;
     exchange.addMessage(recent.rejected);
     exchange.addMessage(recent.received);
     exchange.addMark(recent.truncation);

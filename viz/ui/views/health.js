@@ -7,6 +7,8 @@ import { clockTime } from "../core/time.js";
 import { FaultChips } from "./fault_chips.js";
 import { plainText, renderHeadline, renderReason } from "./rich_text.js";
 
+/** The title of an incident covers its first moments, but not a later step such as a restart. */
+const ENDING_AFTER_US = 2_000_000;
 const LONG_HEADLINE_CHARS = 64;
 /** @type {Record<string, string>} */
 const LEVEL_ICONS = { ok: "check", warn: "warn", bad: "cross" };
@@ -62,8 +64,9 @@ export class HealthView extends HTMLElement {
 
   /** @param {import("../core/timeline.js").Incident|undefined} incident */
   drawIncident(incident) {
-    const { id = "", from = 0, to, title, explanation, impact } = incident ?? {};
-    const details = `${plainText(explanation)} ${plainText(impact)}`;
+    const { id = "", from = 0, to, title, explanation, impact, steps = [] } = incident ?? {};
+    const ending = to ? steps.findLast(({ at }) => at - from > ENDING_AFTER_US)?.text : [];
+    const details = [explanation, impact, ending].map(plainText).join(" ");
     const key = JSON.stringify([id, to, title, details]);
     if (key === this.incidentKey) return;
     this.incidentKey = key;
