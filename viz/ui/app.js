@@ -188,7 +188,7 @@ function writeUrl() {
   const { selectedId, stepIndex } = timeline;
   const fields =
     new URLSearchParams({ story: selectedId, ...(stepIndex >= 0 && { row: String(stepIndex) }) });
-  const home = defaultView() === "" ? "" : "#story";
+  const home = awaitsDefaultView || defaultView() === "" ? "" : "#story";
   const hash = selectedId === "" ? home : `#${fields.toString().replaceAll("%2F", "/")}`;
   if (levelOf(location.hash) !== "story" || hash === location.hash) return;
   history.replaceState(null, "", hash || location.pathname);

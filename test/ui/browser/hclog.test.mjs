@@ -44,7 +44,7 @@ test("a cluster known only from its logs can be inspected at any event", { skip:
     args.push("-tail", path);
   }
   const vizor = await Vizor.start(["serve", "-assets", UI_DIR, ...args]);
-  const tab = await newTab(vizor.url + OVERVIEW);
+  const tab = await newTab(vizor.url + OVERVIEW, { viewport: { width: 1600, height: 1100 } });
   const { page } = tab;
   try {
     await until("show the final state", async () =>
