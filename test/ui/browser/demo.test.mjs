@@ -64,7 +64,7 @@ class Student {
   async repair(button, node) {
     await press(this.page, button, node);
     await this.reads("#faults", "^$");
-    await waitUntilHealthy(this.page);
+    await this.reads("#health", `${this.names.length} of ${this.names.length} voters`);
     for (const name of this.names) assert.ok(await this.clientCanWrite([name], "20s"), name);
     return this.assertAvailable();
   }

@@ -291,7 +291,9 @@ export class EventsView extends HTMLElement {
     if (store.open && event && store.rows.at(row) === store.selected) {
       this.details.show(event);
       this.viewport.openRow = row;
-      this.viewport.openHeight = this.details.height;
+      this.viewport.openHeight =
+        clamp(this.viewport.heightPx - this.viewport.rowPx, 0, this.details.height);
+      this.details.element.style.maxHeight = `${this.viewport.openHeight}px`;
     } else {
       this.details.hide();
       this.viewport.openRow = -1;
