@@ -154,7 +154,7 @@ function draw() {
   storeConsole.show(storeView || "", timeline);
   healthView.draw(isEmpty ? EMPTY_SUMMARY : summary,
     PLACEHOLDERS[phase.name] ?? "Waiting for vizor");
-  healthView.drawIncident(timeline.incidents.find(({ from }) => from <= (summary?.at || Infinity)));
+  healthView.drawIncident(timeline);
   statusBar.draw(timeline);
   if (level !== "story") return;
   healthView.faults.draw(timeline.live && !summary?.at ? store.latest?.faults : []);

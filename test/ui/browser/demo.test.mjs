@@ -155,7 +155,8 @@ test("a delay is called a delay, and the diagram shows how long messages take", 
     assert.ok(Date.now() - start >= 200);
     await waitForDiagram(page, /Write/, /0\.[2-9]\d\ss/);
     await press(page, "Delay 10 s", leader);
-    await student.reads("#latest-incident", "delay");
+    await student.reads("#latest-incident", "took over");
+    await student.reads(".now", "delay[^.]*10\\ss");
     await student.assertAvailable([leader]);
     await waitForDiagram(page, /Write/, /· 1\d\ss/);
     assert.doesNotMatch(await page.innerText(".now"), /firewall|1 may fail/);
@@ -168,7 +169,8 @@ test("in a 2–3 split only the majority accepts writes", { skip }, () =>
     const minority = [leader, student.names[(student.names.indexOf(leader) + 1) % 5]].sort();
     await student.assertAvailable(minority);
     await student.reads("#health", minority.join(".*"));
-    await student.reads("#latest-incident", "partition|split|cut off");
+    await student.reads("#latest-incident", `${leader}.*took over`);
+    await student.reads(".now", "partition|split|cut off");
     await page.reload();
     await student.reads("#faults", "^split: [node\\d, ]+ \\| [node\\d, ]+$");
     await until("draw both ends of six links", async () => (await page.locator(".cut").count()) === 12);
@@ -176,6 +178,7 @@ test("in a 2–3 split only the majority accepts writes", { skip }, () =>
     await page.waitForSelector(`#health-faults >> text=${minority.join(", ")}`);
     await page.click('#tabs [data-view="overview"]');
     await student.repair("Heal");
+    await student.reads("#latest-incident", "partition|split|cut off");
   }));
 
 test("old links open the overview, and the lessons are one click away", { skip }, () =>

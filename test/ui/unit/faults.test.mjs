@@ -74,5 +74,6 @@ test("the faults of a split share a label, unlike a link that one side has cut",
   const cuts = (...links) => links.map(([node, peer]) =>
     ({ id: "1", kind: "partition", nodes: [node], peer, text: `${node} from ${peer}` }));
   assert.deepEqual(faultLabels(cuts("ab", "ac", "ba", "ca")), ["split: a | b, c"]);
+  assert.deepEqual(faultLabels(cuts("ab", "ac", "ca")), ["split: a | b, c"], "b was killed");
   assert.deepEqual(faultLabels(cuts("ab", "ac")), ["a from b", "a from c"]);
 });

@@ -338,7 +338,8 @@ export function placeByCause(events) {
   const positions = new Map();
   /** The position of each node's last event, and of each message's departure. */
   const [nodes, departures] = [new Map(), new Map()];
-  const afterPauses = events.filter(({ at }, i) => at - (events[i - 1]?.at ?? at) >= SLOW_US);
+  const afterPauses = events.filter(({ type }) => type !== "msg.drop")
+    .filter(({ at }, i, all) => at - (all[i - 1]?.at ?? at) >= SLOW_US);
   let [floor, length] = [0, 0];
   for (const event of events) {
     const { n, node, type, d = {} } = event;

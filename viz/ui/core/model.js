@@ -227,6 +227,9 @@ export class ClusterModel {
       case "leader.seen":
         node.leader = asString(d["leader"]);
         return;
+      case "timer.fire":
+        if (node.role === "pre-candidate") node.votes = [name];
+        return;
       case "vote": return this.#applyVote(node, d);
       case "msg.send":
         if (node.role === "unknown" && d["kind"] === "AppendEntries") node.role = "leader";

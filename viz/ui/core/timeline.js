@@ -78,6 +78,8 @@
 
 /** The number of incidents to keep. The oldest are dropped. */
 export const INCIDENTS_MAX = 200;
+/** Incidents that begin within this time of each other are taken for one. */
+const SIMULTANEOUS_US = 2_000_000;
 const HEALTHY_ROLES = ["leader", "follower", "learner", "absent"];
 
 export class Timeline {
@@ -328,6 +330,19 @@ export class Timeline {
     if (cursorSummary?.at || !now || members.length === 0) return cursorSummary;
     return { likely: false, ...now, at: 0, members,
       facts: now.facts ?? [] };
+  }
+
+  /**
+   * The latest incident as of `summary`. A split causes one incident for each node of the minority,
+   * of which the leader's says the most.
+   */
+  get latestIncident() {
+    const at = this.summary?.at || Infinity;
+    const earlier = this.incidents.filter(({ from }) => from <= at);
+    const [latest] = earlier;
+    if (latest?.kind !== "follower-unavailable") return latest;
+    return earlier.find(({ kind, from, to }) => kind?.startsWith("leader-") &&
+      latest.from - from < SIMULTANEOUS_US && (to ?? Infinity) > latest.from) ?? latest;
   }
 
   /**

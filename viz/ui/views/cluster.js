@@ -103,7 +103,8 @@ export class ClusterView extends HTMLElement {
     if (key === this.linksKey) return;
     this.linksKey = key;
     this.links.replaceChildren(...links.flatMap(([from, to, fault]) => {
-      const [a, b] = [this.nodes.get(from), this.nodes.get(to)];
+      // If both ends report a fault, their dashes must coincide.
+      const [a, b] = [from, to].sort().map((name) => this.nodes.get(name));
       if (!a || !b) return [];
       const style = fault.kind === "delay" ? "cut slow" : "cut";
       return [svg("line", { class: style, x1: a.x, y1: a.y, x2: b.x, y2: b.y },

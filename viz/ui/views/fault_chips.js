@@ -2,8 +2,6 @@
 
 import { bdi, el, icon } from "../core/dom.js";
 
-const FAULTS_SHOWN = 3;
-
 /** @typedef {import("../core/types.js").Fault} Fault */
 
 /**
@@ -16,18 +14,24 @@ export function faultLabels(faults) {
   const cutFrom = (/** @type {string|undefined} */ name) => [...new Set(
     cuts.filter(({ nodes = [] }) => nodes[0] === name).map(({ peer }) => peer))].sort();
   return [...new Set(faults.map((fault) => {
-    const { kind, nodes = [], peer, text } = fault;
-    const [near, far] = [cutFrom(peer), cutFrom(nodes[0])];
+    const { kind, nodes = [], text } = fault;
+    // A killed node has lost its faults.
+    const far = cutFrom(nodes[0]);
+    const near = far.map(cutFrom).find((names) => names.length > 0) ?? [];
     const isSplit = cuts.includes(fault) && near.includes(nodes[0]) &&
-      near.every((name) => cutFrom(name).join() === far.join());
+      near.every((name) => ["", far.join()].includes(cutFrom(name).join()));
     if (isSplit) return `split: ${[near.join(", "), far.join(", ")].sort().join(" | ")}`;
     return text || [kind, ...nodes].join(" ");
   }))];
 }
 
 export class FaultChips {
-  /** @param {string} id */
-  constructor(id) {
+  /**
+   * @param {string} id
+   * @param {number} max The number of labels beyond which faults are only counted.
+   */
+  constructor(id, max) {
+    this.max = max;
     this.element = el("span", { class: "chip-group", id });
     this.key = "";
   }
@@ -38,7 +42,7 @@ export class FaultChips {
     if (key === this.key) return;
     this.key = key;
     const labels = faultLabels(faults);
-    const more = labels.splice(FAULTS_SHOWN);
+    const more = labels.splice(this.max);
     if (more.length > 0) labels.push(`${more.length} more`);
     this.element.replaceChildren(...labels.map((label) =>
       el("span", { class: "chip chip-warn", title: "an injected fault" }, icon("bolt"),

@@ -9,6 +9,7 @@ import { plainText, renderHeadline, renderReason } from "./rich_text.js";
 
 /** The title of an incident covers its first moments, but not a later step such as a restart. */
 const ENDING_AFTER_US = 2_000_000;
+const FAULTS_SHOWN = 12;
 const LONG_HEADLINE_CHARS = 64;
 /** @type {Record<string, string>} */
 const LEVEL_ICONS = { ok: "check", warn: "warn", bad: "cross" };
@@ -32,7 +33,7 @@ export class HealthView extends HTMLElement {
     this.icon = icon("clock");
     this.head = el("h1", { id: "headline" });
     this.facts = el("p", { class: "facts" });
-    this.faults = new FaultChips("health-faults");
+    this.faults = new FaultChips("health-faults", FAULTS_SHOWN);
     this.incident = el("div", { id: "latest-incident", tabindex: 0 });
     this.incidentKey = "";
   }
@@ -62,11 +63,12 @@ export class HealthView extends HTMLElement {
     this.facts.replaceChildren(...renderReason(summary?.facts, summary?.likely));
   }
 
-  /** @param {import("../core/timeline.js").Incident|undefined} incident */
-  drawIncident(incident) {
+  /** @param {import("../core/timeline.js").Timeline} timeline */
+  drawIncident({ latestIncident: incident, summary }) {
     const { id = "", from = 0, to, title, explanation, impact, steps = [] } = incident ?? {};
     const ending = to ? steps.findLast(({ at }) => at - from > ENDING_AFTER_US)?.text : [];
-    const details = [explanation, impact, ending].map(plainText).join(" ");
+    const details = [explanation, impact, ending].map(plainText)
+      .filter((sentence) => !plainText(summary?.facts).includes(sentence)).join(" ");
     const key = JSON.stringify([id, to, title, details]);
     if (key === this.incidentKey) return;
     this.incidentKey = key;

@@ -9,6 +9,7 @@ import { FaultChips } from "./fault_chips.js";
 
 const ANNOUNCE_EVERY_MS = 1000;
 const VIOLATIONS_SHOWN = 5;
+const FAULTS_SHOWN = 3;
 const CHECKS_MAX = 64;
 const EVIDENCE_MAX = 8;
 /** @type {Record<string, string>} */
@@ -27,7 +28,7 @@ export class StatusLineView extends HTMLElement {
     this.summary = el("p", { id: "verdict-text" }, this.lead, this.rest);
     this.connection = el("span", { class: "chip", id: "connection" });
     this.lag = el("span", { class: "chip", id: "lag" });
-    this.faults = new FaultChips("faults");
+    this.faults = new FaultChips("faults", FAULTS_SHOWN);
     this.checks = el("button", { class: "chip", id: "checks-chip", hidden: true });
     /** @type {() => void} */
     this.onChecks = () => {};

@@ -243,7 +243,7 @@ export class SpaceTimeView extends HTMLElement {
       times.paint(text, themeColor("muted"), [[x, height - 12]]);
     }
     const scene = buildExchangeScene(store, exchange, events, names);
-    const hint = scene.arrows.length === 0 && exchange.entry.i === 0 ? TRACE_HINT : "";
+    const hint = scene.arrows.length === 0 && store.replay.tree.version === 0 ? TRACE_HINT : "";
     setText(this.legend, titleOf(exchange, store) + hint);
     this.#paint(context, store, scene, names, axis);
     if (positions.has(store.selected)) this.#paintCursor(context, axis(0, store.selected));

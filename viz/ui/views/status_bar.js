@@ -52,7 +52,9 @@ export class StatusBar {
       (timeline.recorded ? "a recording" : timeline.hasArchive ? "an archive" : "");
     const at = summary?.at ?? 0;
     const container = byId("source");
-    setText(this.text, source === "" ? PHASE_LABELS[phase.name] : sanitize(source, 80));
+    const isSimulated = timeline.hasLessons && phase.name === "live";
+    const label = isSimulated ? "simulated" : PHASE_LABELS[phase.name];
+    setText(this.text, source === "" ? label : sanitize(source, 80));
     setText(this.time, at > 0 ? formatCursorTime(at) : "");
     setText(this.back, live ? "Back to now" : "To the end");
     const kind = at > 0 ? "past" : live && phase.name === "live" ? "live" : "still";
