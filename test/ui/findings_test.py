@@ -156,7 +156,7 @@ class Findings(unittest.TestCase):
         self.start()
         self.leader.kill()
         view = wait_until("the failover", lambda: (view := self.view()) and
-                          {"down", "leader"} <= set(view["roles"]) and view)
+                          view["leader"] not in (None, self.leader.id) and view)
         leaders = [row[0] for row in view["rows"] if "leader" in row[0]]
         self.assertEqual(len(leaders), 1, view["rows"])
         self.assertNotIn(self.leader.id, leaders[0])

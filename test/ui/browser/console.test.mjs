@@ -197,7 +197,7 @@ test("a viewer sees and changes only what their own user may, and hostile text s
   await page.click(".tree a >> text=onerror");
   await see(page, /Text.*\s+<img src=x onerror=alert\(1\)>/);
   await press(page, "Edit");
-  await page.getByLabel("Value").fill("edited");
+  await page.locator("dialog").getByLabel("Value").fill("edited");
   await press(page, "Save");
   await see(page, /Text.*\s+edited/);
   for (const hash of ["keys&key=payroll/ada", "keys&prefix=pay", "clients", "space", "leases"]) {
@@ -207,7 +207,7 @@ test("a viewer sees and changes only what their own user may, and hostile text s
   }
   await go(page, "view=keys");
   await press(page, "New key");
-  await page.getByLabel("Key", { exact: true }).fill("payroll/eve");
+  await page.locator("dialog").getByLabel("Key", { exact: true }).fill("payroll/eve");
   await press(page, "Create");
   await see(page, /do not have the permission/, "dialog.console");
   for (const path of ["events?n=5000", "story", "members", "status"]) {
@@ -260,7 +260,7 @@ test("changes never overwrite a concurrent one, and need -allow-writes and vizor
 
   const page = await openPage(t, `${url}#view=keys&key=app/000`);
   await press(page, "Edit");
-  await page.getByLabel("Value").fill("mine");
+  await page.locator("dialog").getByLabel("Value").fill("mine");
   await cluster.put("app/000", "theirs");
   await press(page, "Save");
   await see(page, /has changed since you opened it/, "dialog.console");

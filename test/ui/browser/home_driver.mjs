@@ -15,6 +15,7 @@ function readHomeView() {
   const all = (selector) => [...document.querySelectorAll(selector)];
   return {
     findings: all(".finding").map((card) => ({ ...card.dataset, text: card.innerText })),
+    leader: document.querySelector("#headline")?.dataset.leader ?? null,
     roles: all(".member-table small").map((label) => label.textContent),
     rows: all(".member-table tbody tr").map((row) => [...row.cells].map((cell) => cell.innerText)),
   };

@@ -102,6 +102,7 @@ async function scrollAndPan(slowdown) {
       repeatMove((i) => page.mouse.wheel(0, i % 3 ? -step : -60)));
     await until("show earlier events", async () =>
       (await page.textContent("#events-summary")) !== first);
+    await page.click("text=all by time");
     const box = await page.locator("vizor-spacetime canvas").boundingBox();
     const y = box.y + box.height / 2;
     await page.mouse.move(box.x + box.width / 2, y);
