@@ -491,7 +491,6 @@ void RunningNode::report_health(const kv::StatusResponse& status, Timestamps now
                       .warnings = logging::recurring_warnings().list(now.mono),
                       .faults = peers_.call(list_faults)});
   report_.election_timeout_us = options_.replica.election_timeout.count();
-  report_.heartbeat_us = options_.replica.heartbeat_interval.count();
   report_.disk_reserve_bytes =
       static_cast<std::int64_t>(options_.replica.disk_reserve + status.delete_bytes);
   report_.version = GRAFTD_VERSION;

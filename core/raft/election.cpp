@@ -122,7 +122,7 @@ void Raft::start_election(StepContext& ctx, bool transfer, std::string_view reas
                                .granted = true,
                                .candidate_last = log_.last_index(),
                                .candidate_last_term = log_.last_term()});
-  set_campaign_timer(ctx.now.mono);
+  reset_election_timer(ctx.now.mono);  // On a slow network, the votes need this long.
   request_votes(ctx, false, transfer);
 }
 
@@ -301,6 +301,10 @@ void Raft::on_vote_reply(StepContext& ctx, const Message& message, const VoteRep
   } else if (auto* candidate = std::get_if<Candidate>(&role_);
              candidate != nullptr && !reply.pre_vote) {
     (granted ? candidate->granted : candidate->rejected).insert(message.from);
+    // A prompt rejection suggests a split vote on a fast network.
+    if (!granted && ctx.now.mono - election_timer_start_ < options_.heartbeat_interval) {
+      set_campaign_timer(election_timer_start_);
+    }
     count_votes(ctx);
   }
 }

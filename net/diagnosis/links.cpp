@@ -38,9 +38,9 @@ InjectedEffect injected_effect(const MemberReport& sender, const MemberReport& r
   return effect;
 }
 
-// A candidate waits for votes for 2.5 heartbeat intervals on average.
+// An election takes two round trips, during which no other voter should time out.
 std::int64_t round_trip_limit_us(const MemberReport& report) {
-  return std::min(report.election_timeout_us / 3, report.heartbeat_us * 5 / 2);
+  return report.election_timeout_us / 2;
 }
 
 bool reaches(const MemberReport& report, const PeerMetrics& peer) {

@@ -93,7 +93,6 @@ void visit_state_fields(Report& report, Visitor visit) {
   visit("follows", report.leader);
   visit("leaderless_us", report.leaderless_us);
   visit("election_timeout_us", report.election_timeout_us);
-  visit("heartbeat_us", report.heartbeat_us);
   visit("address", report.address);
   visit("outside", report.is_outside);
   visit("recovering", report.is_recovering);

@@ -177,8 +177,7 @@ struct MemberReport {
 
   // The previous release reports none of these.
   std::optional<std::int64_t> leaderless_us{};  // How long the member has run without a leader.
-  std::int64_t election_timeout_us = 1'000'000;
-  std::int64_t heartbeat_us = 100'000;
+  std::int64_t election_timeout_us = 500'000;
   std::vector<InjectedFault> faults{};
 
   // See IntegrityStatus. An age is nullopt if that has not happened.
