@@ -206,6 +206,7 @@ NOT_REMEDIES = {
         "cmd/client: members takes list", "cmd/client: pass -to 1", "cmd/restore: inspect or restore a backup",
         "cmd/restore: store.backup", "cmd/restore: applies the node's whole log", "cmd/restore: choose another file",
         "store/etcd: see `graftd export --help`", "cmd/archive: the oldest history beyond this size",
+        "cmd/client/options.cpp: with an empty prefix", "cmd/client: The prefix is empty",
         "cmd/archive: An archive is a directory", "cmd/restore: -salvage applies only"],
     "The advice is about a setting, a header or a certificate, and touches no data, directory or member.": [
         "cmd/cert/", "net/tls/", "cmd/node/options/certificates.cpp", "cmd/etcd/config_file.cpp",
@@ -219,6 +220,7 @@ NOT_REMEDIES = {
     "The text concerns only Consul, Nomad, Vault or etcd.": [
         "viz/explain/catalog.cpp: |", "viz/explain: If it was reinstalled"],
     "The word is part of a statement or a name, and not of an instruction.": [
+        "cmd/demo: export ",
         "net/revert: {} to restore", "cmd/node: after the move, a job", "cmd/node: has no further effect",
         "cmd/node: has replaced th", "cmd/node: names this member, so", "cmd/node: the day of the move",
         "cmd/node: the force flag", "cmd/node: this node will replace member", "cmd/node/log: member rejoined",
