@@ -100,8 +100,8 @@ def plain(text):
 class Experiments(TroubleCase):
     """Breaks real clusters as a student would."""
 
-    def watch(self, size=3):
-        cluster = Cluster(size)
+    def watch(self, size=3, flags=()):
+        cluster = Cluster(size, flags)
         self.vizor = self.enterContext(Vizor(cluster.directory))
         cluster.flags += ["-trace", "full", "-vizor", self.vizor.url]
         self.start(cluster)
@@ -192,6 +192,15 @@ class Experiments(TroubleCase):
                       "none may fail")
         self.assertIn("An injected partition", self.incident("network-partition"))
         self.check_write(self.followers[-1])
+
+    def test_the_outage_of_a_split_includes_the_election_timeout(self):
+        self.watch(5, ["-election-timeout", "2s"])
+        harness.run_graftd("chaos", "split", f"{self.leader},{self.follower}",
+                           "-endpoints", self.cluster.endpoints()).check_returncode()
+        failover = wait_until("the failover", lambda: next((
+            incident for incident in self.story()["incidents"]
+            if incident["kind"].startswith("leader-") and incident.get("leader")), None), interval_s=0.2)
+        self.assertGreaterEqual(failover["no_writes_ms"], 1500, failover)
 
     def test_a_voter_without_a_quorum_claims_nothing_about_the_others(self):
         self.watch()

@@ -33,6 +33,7 @@ void record_leader_loss(MemberInfo& member, const Observation& obs) {
     const auto* following = std::get_if<Following>(&obs.body);
     loss = ContactLoss{.when = obs.when, .evidence = obs.evidence};
     loss->start_unknown = following != nullptr && following->start_unknown;
+    loss->noticed_us = obs.when.from_us + (following != nullptr ? following->duration_us : 0);
   }
   loss->last_reported_us = obs.inferred ? 0 : std::max(loss->last_reported_us, obs.when.from_us);
 }
@@ -429,6 +430,7 @@ void Cluster::on_fault(const Fault& fault) {
 void Cluster::advance(std::int64_t now_us) {
   // After this delay it is known whether the leader itself has gone silent.
   constexpr std::int64_t isolated_after_us = 1'500'000;
+  constexpr std::int64_t election_us = 500'000;
   constexpr std::int64_t report_expiry_us = 1'500'000;
   const MemberInfo* leader = known_leader_ ? find(known_leader_->leader) : nullptr;
   const std::int64_t leader_since_us =
@@ -437,7 +439,7 @@ void Cluster::advance(std::int64_t now_us) {
     if (member.paused_until_us != 0 && now_us >= resume_us(member)) {
       member.up_since_us = std::exchange(member.paused_until_us, 0);
     }
-    if (!member.leader_loss) {
+    if (!member.leader_loss || now_us < member.leader_loss->noticed_us + election_us) {
       continue;
     }
     if (member.leader_loss->last_reported_us != 0 &&

@@ -29,8 +29,9 @@ struct ContactLoss {
   // and may just stop when the leader is back, so the loss expires if it is not renewed. 0 means
   // that the loss does not expire: text logs report the recovery explicitly.
   std::int64_t last_reported_us = 0;
-  bool was_up = false;         // A connection existed until `when`.
-  bool start_unknown = false;  // Contact was lost at an unknown time before `when`.
+  bool was_up = false;          // A connection existed until `when`.
+  bool start_unknown = false;   // Contact was lost at an unknown time before `when`.
+  std::int64_t noticed_us = 0;  // When the election timeout that began at `when` expired.
 };
 
 // The state of one member as reconstructed by Cluster from the observations so far. Times are in

@@ -303,7 +303,10 @@ void IncidentDetector::record_fault(const ObservationRecord& record, const Fault
     return tracked.end && tracked.end->obs.when.from_us < now_us_ - recent_window_us;
   });
   const auto known = std::find_if(faults_.begin(), faults_.end(), [&](const FaultRecord& tracked) {
-    return !tracked.end && std::get<Fault>(tracked.start.obs.body).id == fault.id;
+    // Several members can have a fault with the same ID.
+    const Observation& start = tracked.start.obs;
+    return !tracked.end && start.member == record.obs.member &&
+           std::get<Fault>(start.body).id == fault.id;
   });
   if (!fault.active && known != faults_.end()) {
     known->end = record;

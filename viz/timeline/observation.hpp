@@ -84,7 +84,8 @@ struct Following {
   std::string leader;  // Empty if the member has no leader.
   // True if `leader` is empty and the member lost its leader at an unknown earlier time.
   bool start_unknown = false;
-  std::int64_t duration_us = 0;       // How long it has had this leader; 0 if not reported.
+  // How long it has had this leader, or how long it waited for one; 0 if not reported.
+  std::int64_t duration_us = 0;
   std::vector<std::string> voters{};  // The voters in its configuration; empty if not reported.
 };
 

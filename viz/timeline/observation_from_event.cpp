@@ -113,7 +113,7 @@ std::optional<Body> interpret(const TimerFire& timer, Observation& obs) {
     return Alive{.full_trace = true};
   }
   backdate(obs, timer.waited_us, timer.waited_us);
-  return Following{};
+  return Following{.leader = "", .duration_us = timer.waited_us};
 }
 
 std::optional<Body> interpret(const MessageEvent& message, Observation& obs) {

@@ -176,6 +176,10 @@ bool Builder::Impl::is_significant(const Observation& obs) {
       (is_leader_contact && last_following.contains(obs.member))) {
     return is_suspected;
   }
+  // A member that was just cut off keeps reporting its leader, which is no news of that leader.
+  if (const auto* fault = std::get_if<Fault>(&obs.body); fault != nullptr && fault->active) {
+    return true;
+  }
   const auto* following = std::get_if<Following>(&obs.body);
   if (!is_leader_contact && (following == nullptr || following->leader.empty())) {
     last_following.erase(obs.member);
