@@ -445,6 +445,9 @@ std::string describe_worst(const std::vector<Finding>& findings) {
   if (cause == CauseCode::quota_exceeded && findings.front().severity == Severity::critical) {
     return writes_rejected;
   }
+  if (cause == CauseCode::leader_churn) {
+    return fmt::format("The cluster has {}.", describe_problem(cause));
+  }
   NameSet names;
   for (const Finding& finding : findings) {
     if (finding.ongoing && finding.cause == cause) {

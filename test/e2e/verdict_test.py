@@ -146,6 +146,7 @@ class Experiments(TroubleCase):
                       f"Writes to {self.leader} fail.")
         wait_until("a long silence", lambda: self.leader.status()["health"]["peers"][0]["silent_us"] > 6e6)
         self.assertIn("An injected delay", self.incident("slow-link"))
+        wait_until("the late heartbeats", lambda: "began to reach" in self.incident("slow-link"), interval_s=0.2)
         self.inject(self.leader, "clear")
         self.both_say("All is well.", "1 may fail")
         self.assertNotIn("network-partition", json.dumps(self.story()))
@@ -201,6 +202,17 @@ class Experiments(TroubleCase):
             incident for incident in self.story()["incidents"]
             if incident["kind"].startswith("leader-") and incident.get("leader")), None), interval_s=0.2)
         self.assertGreaterEqual(failover["no_writes_ms"], 1500, failover)
+
+    def test_provoked_elections_are_not_reported_as_churn(self):
+        self.watch()
+        for _ in range(3):
+            self.inject(self.cluster.wait_leader(), "pause", "-for", "2500ms")
+        leader = self.cluster.wait_leader()
+        wait_until("three elections", lambda: any(node.status()["health"].get("elections", 0) >= 3
+                                                  for node in self.cluster.nodes))
+        self.inject(leader, "delay", "30ms")  # Its finding shows that vizor has a later report.
+        self.both_say("for 30 ms")
+        self.assertNotIn("leader-churn", json.dumps(self.story()))
 
     def test_a_voter_without_a_quorum_claims_nothing_about_the_others(self):
         self.watch()

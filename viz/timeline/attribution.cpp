@@ -157,6 +157,17 @@ void retract_guess(Incident& incident) {
   incident.steps = symptom.neutral_steps;
 }
 
+// A delayed member follows the leader again once the first heartbeats arrive, but has not recovered.
+void retract_recovery(Incident& incident, const Finding& delay) {
+  for (Step& step : incident.steps) {
+    const std::int64_t later_us = step.at.to_us + second;
+    const bool is_still_delayed = occurred_between(delay, later_us, later_us) || (delay.ongoing && delay.last_us < later_us);
+    if (step.icon == Icon::recovered && is_still_delayed) {
+      step.text = format_text("The delayed messages began to reach {}.", {plain(step.member)});
+    }
+  }
+}
+
 void adopt_findings(Incident& incident,
                     const CauseEffects& effects,
                     const std::vector<const Finding*>& findings) {
@@ -167,6 +178,9 @@ void adopt_findings(Incident& incident,
                           (kind == Symptom::Kind::exit && (!is_guess || effects.ends_process));
   if (is_guess && !has_exited && incident.cause != effects.cause) {
     retract_guess(incident);
+  }
+  if (effects.cause == CauseCode::slow_link) {
+    retract_recovery(incident, *findings.front());
   }
   // An exit remains a fact, whatever caused it or kept the member from returning.
   Text explanation = has_exited ? incident.explanation : format_text("Likely cause:");

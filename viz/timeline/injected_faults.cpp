@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <array>
 #include <cstdlib>
+#include <set>
 #include <string_view>
 
 namespace graftd::viz::timeline {
@@ -58,11 +59,17 @@ std::vector<Observation> InjectedFaults::observe(const Observation& obs) {
       }
     }
     if (fault->active) {
-      injections_.push_front({*fault, obs.member, obs.when.from_us});
+      const bool hits_leader = fault->kind != "disk-full" && contains_name(fault->members, leader_);
+      injections_.push_front({*fault, obs.member, obs.when.from_us, hits_leader ? term_ : 0});
       injections_.resize(std::min(injections_.size(), faults_max));
     }
+  } else if (const auto* following = std::get_if<Following>(&obs.body)) {
+    if (!following->leader.empty() && obs.term > term_) {
+      leader_ = following->leader;
+      term_ = obs.term;
+    }
   } else if (std::holds_alternative<Started>(obs.body)) {
-    for (auto& [known, reporter, at_us] : injections_) {
+    for (auto& [known, reporter, at_us, term_hit] : injections_) {
       const bool ends_with_process =
           is_kill(known) || is_pause(known) || (is_partition(known) && reporter == obs.member);
       if (known.active && ends_with_process && at_us < obs.when.from_us &&
@@ -75,11 +82,21 @@ std::vector<Observation> InjectedFaults::observe(const Observation& obs) {
   return ends;
 }
 
+std::int64_t InjectedFaults::count_leaders_hit(std::int64_t since_us) const {
+  std::set<std::uint64_t> terms;
+  for (const Injection& injection : injections_) {
+    if (injection.term_hit != 0 && injection.at_us >= since_us) {
+      terms.insert(injection.term_hit);
+    }
+  }
+  return std::ssize(terms);
+}
+
 void InjectedFaults::explain(diagnosis::Finding& finding) const {
   if (finding.is_injected || finding.episodes.empty()) {
     return;
   }
-  for (const auto& [fault, reporter, at_us] : injections_) {
+  for (const auto& [fault, reporter, at_us, term_hit] : injections_) {
     // A kernel fault names no member.
     const bool fits_members = fault.members.empty() || fault.members == finding.members;
     if (!reporter.empty() || !fits_members) {

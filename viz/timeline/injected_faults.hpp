@@ -23,6 +23,9 @@ class InjectedFaults {
   // together.
   void explain(diagnosis::Finding& finding) const;
 
+  // Returns the number of leaders that an injected fault has hit since `since_us`.
+  std::int64_t count_leaders_hit(std::int64_t since_us) const;
+
  private:
   static constexpr std::size_t faults_max = 256;
 
@@ -30,9 +33,12 @@ class InjectedFaults {
     Fault fault;
     std::string reporter;  // Empty for `graftd chaos`.
     std::int64_t at_us = 0;
+    std::uint64_t term_hit = 0;  // The term whose leader the fault affected, or 0.
   };
 
   std::deque<Injection> injections_;  // The newest first.
+  std::string leader_;
+  std::uint64_t term_ = 0;  // That of `leader_`.
 };
 
 }  // namespace graftd::viz::timeline

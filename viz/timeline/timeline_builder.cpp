@@ -529,6 +529,10 @@ void Builder::add_late_event(const std::string& gap) {
   ++impl_->version;
 }
 
+std::int64_t Builder::count_leaders_hit(std::int64_t since_us) const {
+  return impl_->faults.count_leaders_hit(since_us);
+}
+
 Timeline Builder::build_live(std::int64_t now_us,
                              std::vector<diagnosis::Finding> findings,
                              const std::optional<diagnosis::Verdict>& verdict) const {

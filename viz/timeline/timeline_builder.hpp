@@ -40,6 +40,8 @@ class Builder {
   void add(const Observation& obs);
   // Records that one event of the EventGap with the evidence `gap` has arrived after all.
   void add_late_event(const std::string& gap);
+  // Returns the number of leaders that an injected fault has hit since `since_us`.
+  std::int64_t count_leaders_hit(std::int64_t since_us) const;
 
   // Returns the timeline of a running cluster as of `now_us` (microseconds since the Unix epoch),
   // or as of the newest observation if that is later. Open incidents use the present tense.
