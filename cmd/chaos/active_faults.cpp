@@ -24,10 +24,16 @@ bool covers_nodes(const Options& options) {
   return options.target != target_local && options.device.empty() && !options.stale;
 }
 
-// Calls `visit` for each node that `options` select. Returns a line for each that cannot be asked.
-std::vector<std::string> for_each_node(Cluster& cluster,
-                                       const Options& options,
-                                       const std::function<void(Node)>& visit) {
+// What a command could not learn about the nodes.
+struct Omissions {
+  std::vector<std::string> notes{};
+  bool may_hide_faults = false;  // A member that may be running was not asked.
+};
+
+// Calls `visit` for each node that `options` select.
+Omissions for_each_node(Cluster& cluster,
+                        const Options& options,
+                        const std::function<void(Node)>& visit) {
   if (!options.target.empty() && options.target != target_cluster) {
     visit(cluster.find(options.target));
     return {};
@@ -38,22 +44,26 @@ std::vector<std::string> for_each_node(Cluster& cluster,
   } catch (const Error& error) {
     // Kernel faults are also used on machines without a node, and may be why none responds.
     if (covers_kernel(options)) {
-      return {fmt::format("not checked for in-process faults: {}", error.what())};
+      return {.notes = {fmt::format("not checked for in-process faults: {}", error.what())}};
     }
     throw;
   }
-  std::vector<std::string> notes;
+  Omissions omissions;
   if (!cluster.list_error().empty()) {
-    notes.push_back("not checked: any further nodes, because " + cluster.list_error());
+    omissions.notes.push_back("not checked: any further nodes, because " + cluster.list_error());
+    omissions.may_hide_faults = true;
   }
   for (const std::string& name : names) {
     try {
       visit(cluster.find(name));
+    } catch (const NodeDown& error) {
+      omissions.notes.emplace_back(error.what());
     } catch (const Error& error) {
-      notes.push_back(fmt::format("not checked: {}", error.what()));
+      omissions.notes.push_back(fmt::format("not checked: {}", error.what()));
+      omissions.may_hide_faults = true;
     }
   }
-  return notes;
+  return omissions;
 }
 
 // ---- Status ----
@@ -140,14 +150,12 @@ void check_clear_flags(const Options& options) {
   }
 }
 
-void clear_node(
-    Host& host, Node node, const Options& options, const Output& output, ClearResult& result) {
+void clear_node(Host& host,
+                const Node& node,
+                const Options& options,
+                const Output& output,
+                ClearResult& result) {
   const std::vector<std::string>& ids = options.operands;
-  if (node.is_paused() && ids.empty() && !options.dry_run) {
-    ProcessFaults(host, options.vizor_url, output).resume(node);
-    node.local->is_stopped = false;
-    result.found.insert("");
-  }
   for (const ActiveLinkFault& fault : list_on_node(host, node)) {
     if (!ids.empty() && std::ranges::count(ids, fault.link.id) == 0) {
       continue;
@@ -163,6 +171,30 @@ void clear_node(
   }
 }
 
+Omissions clear_nodes(Host& host,
+                      Cluster& cluster,
+                      const Options& options,
+                      const Output& output,
+                      ClearResult& result) {
+  bool has_resumed = false;
+  const auto clear = [&](Node node) {
+    if (node.is_paused() && options.operands.empty() && !options.dry_run) {
+      ProcessFaults(host, options.vizor_url, output).resume(node);
+      node.local->is_stopped = false;
+      has_resumed = true;
+      result.found.insert("");
+    }
+    clear_node(host, node, options, output, result);
+  };
+  Omissions omissions = for_each_node(cluster, options, clear);
+  // A paused endpoint could not send the member list.
+  if (omissions.may_hide_faults && has_resumed) {
+    cluster.forget();
+    omissions = for_each_node(cluster, options, clear);
+  }
+  return omissions;
+}
+
 }  // namespace
 
 void show_status(Host& host, Cluster& cluster, const Options& options, const Output& output) {
@@ -174,8 +206,9 @@ void show_status(Host& host, Cluster& cluster, const Options& options, const Out
     list = list_kernel_faults(host, RecordStore(options.records_directory));
   }
   if (covers_nodes(options)) {
-    const std::vector<std::string> notes = for_each_node(
-        cluster, options, [&](const Node& node) { add_node_faults(host, node, list); });
+    const std::vector<std::string> notes = for_each_node(cluster, options, [&](const Node& node) {
+                                             add_node_faults(host, node, list);
+                                           }).notes;
     list.notes.insert(list.notes.end(), notes.begin(), notes.end());
   }
   if (output.json) {
@@ -198,22 +231,28 @@ ExitCode clear_faults(Host& host, Cluster& cluster, const Options& options, cons
   }
   const std::vector<std::string>& ids = options.operands;
   const auto is_found = [&](const std::string& id) { return result.found.contains(id); };
+  const bool had_kernel_faults = !result.found.empty();
+  Omissions omissions;
   if (covers_nodes(options) && (ids.empty() || !std::ranges::all_of(ids, is_found))) {
-    const auto clear = [&](Node node) {
-      clear_node(host, std::move(node), options, output, result);
-    };
-    for (const std::string& note : for_each_node(cluster, options, clear)) {
-      output.err << note << "\n";
-    }
+    omissions = clear_nodes(host, cluster, options, output, result);
+  }
+  for (const std::string& note : omissions.notes) {
+    output.err << note << "\n";
+  }
+  // The user of kernel faults clears one machine at a time, while the others are still cut off.
+  if (omissions.may_hide_faults && !had_kernel_faults && !options.dry_run) {
+    throw Error(ExitCode::undo_failed,
+                "faults may remain in the nodes that were not checked; run the command again when "
+                "they respond");
   }
   if (const auto unknown = std::ranges::find_if_not(ids, is_found); unknown != ids.end()) {
     throw Error(ExitCode::not_found,
-                fmt::format("there is no fault {}; `graftd chaos status` lists the IDs, and -on "
+                fmt::format("no fault {} was found; `graftd chaos status` lists the IDs, and -on "
                             "selects a node",
                             *unknown));
   }
   if (result.found.empty() && !output.json && !options.dry_run) {
-    output.out << "nothing to clear\n";
+    output.out << (omissions.notes.empty() ? "nothing to clear\n" : "nothing was cleared\n");
   }
   return result.exit_code;
 }

@@ -15,7 +15,8 @@ void show_status(Host& host, Cluster& cluster, const Options& options, const Out
 
 // Removes the faults whose IDs are the operands. Without IDs, removes all faults and resumes paused
 // nodes. Returns undo_failed if a fault remains, and otherwise ok. Throws Error if an ID is
-// unknown, and cli::UsageError if the flags do not fit together.
+// unknown or a node that may have faults cannot be asked, and cli::UsageError if the flags do not
+// fit together.
 ExitCode clear_faults(Host& host, Cluster& cluster, const Options& options, const Output& output);
 
 }  // namespace graftd::chaos

@@ -18,7 +18,9 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <iostream>
+#include <system_error>
 
 namespace graftd::chaos {
 
@@ -61,6 +63,8 @@ ExitCode inject_in_process(const Options& options,
   Command undo{.argv = {"clear", request.parts.front().link.id}};
   if (parse_node_address(options.target)) {
     undo.argv.insert(undo.argv.end(), {"-on", options.target});
+  } else if (selects_node(options)) {
+    undo.argv.insert(undo.argv.end(), {"-on", request.parts.front().node.name});
   }
   print_undo(options, undo, output);
   return exit_code;
@@ -184,7 +188,10 @@ HttpResponse call_http(const HttpRequest& request) {
                                      .remote = {}},
                                     timeout);
   if (!response) {
-    return {.status = 0, .body = response.error().message};
+    const std::string& message = response.error().message;
+    return {.status = 0,
+            .body = message,
+            .is_refused = message.ends_with(std::generic_category().message(ECONNREFUSED))};
   }
   HttpResponse result{.status = response->status, .body = response->body};
   if (http::is_from_node(*response)) {

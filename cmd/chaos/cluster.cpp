@@ -61,6 +61,9 @@ Cluster::Contact Cluster::contact(const HostPort& address) {
   }
   const HttpResponse response = host_.send_http(
       {.method = "GET", .address = address, .target = "/v1/status", .timeout = discovery_timeout});
+  if (response.is_refused) {
+    throw NodeDown(response.body);
+  }
   if (response.status == 0) {
     throw Error(ExitCode::not_found, response.body);
   }
@@ -202,6 +205,9 @@ Node Cluster::find(const std::string& name_or_address) {
   Contact found;
   try {
     found = contact(*address);
+  } catch (const NodeDown&) {
+    throw NodeDown(
+        fmt::format("{} is down: {} refuses connections", name, graftd::to_string(*address)));
   } catch (const Error& error) {
     throw Error(ExitCode::not_found, fmt::format("{} cannot be reached: {}", name, error.what()));
   }

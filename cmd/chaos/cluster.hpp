@@ -29,6 +29,12 @@ struct Node {
   bool is_paused() const { return local && local->is_stopped; }
 };
 
+// The Error for a node whose address refuses connections. Such a node has no faults.
+class NodeDown : public Error {
+ public:
+  explicit NodeDown(const std::string& message) : Error(ExitCode::not_found, message) {}
+};
+
 // Returns the address if `text` selects a node by address, as HOST:PORT or node:HOST[:PORT] do.
 // Returns nullopt for a name, which has no colon. Throws cli::UsageError for an invalid address.
 std::optional<HostPort> parse_node_address(const std::string& text);
@@ -61,6 +67,9 @@ class Cluster {
 
   // Returns why names() may be incomplete, or an empty string if a node has sent its member list.
   std::string list_error();
+
+  // Makes the next lookup ask the endpoints again.
+  void forget() { contacts_.clear(); }
 
  private:
   // What was found at an address.

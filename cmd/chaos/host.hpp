@@ -87,6 +87,7 @@ struct HttpResponse {
   unsigned status = 0;      // HTTP status; 0 if no response arrived.
   std::string body;         // The error message if status is 0.
   std::string served_by{};  // The ID of the node that responded; empty for any other server.
+  bool is_refused = false;  // Nothing listens at the address.
 };
 
 // The interface through which `graftd chaos` uses the machine: subprocesses, HTTP, the clock,

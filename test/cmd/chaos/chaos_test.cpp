@@ -209,7 +209,7 @@ TEST_CASE("an invalid command line is rejected before anything is changed") {
 TEST_CASE("each kind of failure has its own exit code") {
   Shell shell;
   CHECK(shell({"clear"}) == 0);
-  CHECK(shell.out == "nothing to clear\n");
+  CHECK(shell.out == "nothing was cleared\n");
   CHECK(shell({"clear", "x"}) == 5);
   CHECK(shell({"delay", "1s", "-dev", "eth9"}) == 5);
   CHECK(shell({"delay", "1s", "-dev", "lo"}) == 6);

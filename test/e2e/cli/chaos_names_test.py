@@ -61,7 +61,17 @@ class Names(unittest.TestCase):
             self.assertEqual(self.faults(endpoints), [])
             leader = cluster.wait_leader()
             self.assertIn(f"killed {leader.id}", self.chaos(endpoints, "kill leader"))
-            self.assertIn(f"not checked: {leader.id} cannot be reached", self.chaos(endpoints, "status"))
+            self.assertIn(f"{leader.id} is down", self.chaos(endpoints, "status"))
+
+    def test_clear_succeeds_only_if_no_fault_can_remain(self):
+        with Cluster(3) as cluster:
+            first = f"127.0.0.1:{cluster.start().nodes[0].http_port}"
+            for command in ("split node0 -id s", "pause node1"):
+                self.chaos(first, command)
+            self.assertIn("node1 is paused", self.chaos(first, "clear s -on cluster", 8))
+            for command in ("kill node2", "pause node0", "clear -on cluster"):
+                self.chaos(first, command)
+            self.assertEqual(self.faults(first), [])
 
     def test_a_namesake_in_another_cluster_is_not_signaled(self):
         with Cluster(2) as cluster, Cluster(2) as other:
@@ -83,7 +93,8 @@ class Names(unittest.TestCase):
                 member.start()
             for member in cluster.members:
                 member.wait_ready()
-            wait_until("all client URLs", lambda: "not checked" not in self.chaos(first.client_url, "status -on cluster"))
+            wait_until("all client URLs",
+                       lambda: "not checked" not in self.chaos(first.client_url, "status -on cluster"))
             self.assertIn("GRAFTD_CHAOS=true", self.chaos(first.client_url, "split m0", 3))
             self.assertEqual(self.faults(first.client_url), [])
             for command in ("delay 200ms -on m1", "pause m0", "resume m0", "kill m1"):
