@@ -490,6 +490,7 @@ void RunningNode::report_health(const kv::StatusResponse& status, Timestamps now
                       .limits = stats_.limits(status, report_.limits),
                       .warnings = logging::recurring_warnings().list(now.mono),
                       .faults = peers_.call(list_faults)});
+  netem_.add_to(report_, now.mono);
   report_.election_timeout_us = options_.replica.election_timeout.count();
   report_.disk_reserve_bytes =
       static_cast<std::int64_t>(options_.replica.disk_reserve + status.delete_bytes);

@@ -25,6 +25,7 @@
 #include "cmd/node/log/operator_log.hpp"
 #include "cmd/node/log/sd_notify.hpp"
 #include "cmd/node/monitoring/health_reporter.hpp"
+#include "cmd/node/monitoring/netem.hpp"
 #include "cmd/node/process.hpp"
 #include "cmd/node/scrubber.hpp"
 #include "cmd/node/shutdown.hpp"
@@ -158,6 +159,7 @@ class RunningNode {
   net::LazyTimer replica_timer_{loop_, [this] { replica_loop_.tick(); }};
   nodelog::SystemdNotifier systemd_{cli::process_environment};
   StallDetector stall_detector_;
+  NetemObserver netem_;
   HealthReporter health_{net::instant_now()};
   net::PauseMonitor pauses_{loop_};
   const Options options_;

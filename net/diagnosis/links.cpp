@@ -47,6 +47,12 @@ bool reaches(const MemberReport& report, const PeerMetrics& peer) {
   return is_heard(report, peer) && peer.rtt_us.has_value();
 }
 
+bool is_cut_off(const MemberReport& report) {
+  return !report.peers.empty() && std::ranges::none_of(report.peers, [&](const PeerMetrics& peer) {
+    return reaches(report, peer);
+  });
+}
+
 bool is_disrupted_by_faults(const MemberReport& a, const MemberReport& b) {
   std::int64_t round_trip_us = 0;
   std::int64_t loss_percent = 0;

@@ -24,6 +24,9 @@ std::int64_t round_trip_limit_us(const MemberReport& report);
 // Returns true if the member that made `report` exchanges messages with `peer`, however slowly.
 bool reaches(const MemberReport& report, const PeerMetrics& peer);
 
+// Returns true if the member has peers, and reaches none of them.
+bool is_cut_off(const MemberReport& report);
+
 // Returns true if the active injected faults alone make the link unsound.
 bool is_disrupted_by_faults(const MemberReport& a, const MemberReport& b);
 

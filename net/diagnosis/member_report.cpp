@@ -93,6 +93,8 @@ void visit_state_fields(Report& report, Visitor visit) {
   visit("follows", report.leader);
   visit("leaderless_us", report.leaderless_us);
   visit("election_timeout_us", report.election_timeout_us);
+  visit("netem_delay_us", report.netem_delay_us);
+  visit("netem_device", report.netem_device);
   visit("address", report.address);
   visit("outside", report.is_outside);
   visit("recovering", report.is_recovering);

@@ -179,6 +179,9 @@ struct MemberReport {
   std::optional<std::int64_t> leaderless_us{};  // How long the member has run without a leader.
   std::int64_t election_timeout_us = 500'000;
   std::vector<InjectedFault> faults{};
+  // A `tc netem` delay that has cut the member off, until its peers have had time to reconnect.
+  std::optional<std::int64_t> netem_delay_us{};
+  std::string netem_device{};
 
   // See IntegrityStatus. An age is nullopt if that has not happened.
   std::string condition{};  // Empty if the member is intact.

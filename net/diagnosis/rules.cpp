@@ -180,6 +180,12 @@ Finding make_slow_link(std::int64_t round_trip_us, std::int64_t election_timeout
       .sample = fmt::format("rtt_us={}", round_trip_us)};
 }
 
+bool has_injected_partition(const MemberReport& report) {
+  return std::ranges::any_of(report.faults, [](const InjectedFault& fault) {
+    return !fault.has_ended && fault.is_partition();
+  });
+}
+
 bool is_voter(const MemberReport& report) { return report.role != "learner" && !report.is_outside; }
 
 // Says why the writes of `members` fail, the best connected of which reaches `reached` voters.
@@ -279,6 +285,7 @@ class RuleEvaluation {
       check_incident(*report);
       check_dispute(*report);
       check_rollback(*report);
+      check_netem(*report);
       for (const InjectedFault& fault : report->faults) {
         check_injected_fault(*report, fault);
       }
@@ -580,6 +587,10 @@ class RuleEvaluation {
     const std::string messages = describe_messages(fault, report.id);
     if (fault.round_trip_us() >= threshold::injected_round_trip_us) {
       Finding finding = make_slow_link(fault.round_trip_us(), report.election_timeout_us);
+      if (fault.rpc == "vote") {
+        finding.severity = Severity::warning;
+        finding.consequence = "Elections that need these links are slow or fail.";
+      }
       finding.members = members;
       finding.explanation = fmt::format("An injected delay holds back {} for {}{}.",
                                         messages,
@@ -601,6 +612,23 @@ class RuleEvaluation {
            .consequence =
                "Lost messages must be sent again, which delays requests and can cause elections."});
     }
+  }
+
+  void check_netem(const MemberReport& report) {
+    if (!report.netem_delay_us || !is_cut_off(report)) {
+      return;
+    }
+    Finding finding = make_slow_link(*report.netem_delay_us, report.election_timeout_us);
+    finding.members = {report.id};
+    finding.explanation = fmt::format("tc netem delays the packets of {} by {}.",
+                                      report.id,
+                                      duration_text(*report.netem_delay_us));
+    finding.advice = fmt::format(
+        "On the machine of {}, run `graftd chaos clear`. If tc added the delay directly, run `tc "
+        "qdisc del dev {} root`.",
+        report.id,
+        report.netem_device);
+    add(std::move(finding), *report.netem_delay_us, threshold::silence_us);
   }
 
   // A split consists of faults in many members.
@@ -703,7 +731,8 @@ class RuleEvaluation {
           continue;
         }
         const InjectedEffect injected = injected_effect(*sender, *receiver);
-        if (injected.is_blocked || 2 * injected.delay_us >= silent_us) {
+        if (injected.is_blocked || 2 * injected.delay_us >= silent_us || sender->netem_delay_us ||
+            receiver->netem_delay_us) {
           continue;
         }
         longest_us = std::max(longest_us, silent_us);
@@ -901,7 +930,7 @@ class RuleEvaluation {
     std::size_t voters = 0;
     std::int64_t duration_us = std::numeric_limits<std::int64_t>::max();
     for (const auto& [id, report] : current_) {
-      if (!report->leader.empty() || (is_voter(*report) && !is_election_overdue(*report))) {
+      if (!report->leader.empty()) {
         return;
       }
       if (!is_voter(*report) || report->term < 2) {
@@ -916,6 +945,12 @@ class RuleEvaluation {
         if (!peer.is_learner && reaches(*report, peer)) {
           connected.insert(peer.id);
         }
+      }
+      if (!is_election_overdue(*report)) {
+        if (2 * connected.size() > known.size()) {
+          return;  // This voter may have just restored the quorum.
+        }
+        continue;
       }
       members.insert(id);
       voters = std::max(voters, known.size());
@@ -941,6 +976,12 @@ class RuleEvaluation {
     if (2 * std::max(members.size(), reached) <= voters) {
       finding.advice =
           "Start or resume the other voters. If they are running, check the network to them.";
+      if (std::ranges::any_of(members, [this](const std::string& id) {
+            return has_injected_partition(*current_.at(id));
+          })) {
+        finding.is_injected = true;
+        finding.advice += " Also end the injected fault with `graftd chaos clear`.";
+      }
     } else if (has_disruptive_fault()) {
       finding.is_injected = true;
       finding.advice = injected_fault_advice;

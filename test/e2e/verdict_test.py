@@ -214,6 +214,28 @@ class Experiments(TroubleCase):
         self.both_say("for 30 ms")
         self.assertNotIn("leader-churn", json.dumps(self.story()))
 
+    def test_a_restarted_node_is_not_called_down(self):
+        self.watch(5)
+        cut_off, healthy = self.followers[:2]
+        for command in (["split", cut_off.id], ["kill", cut_off.id]):
+            harness.run_graftd("chaos", *command, "-endpoints", self.cluster.endpoints()).check_returncode()
+        self.incident("process-stopped")
+        wait_until("the restart", cut_off.start().status)
+        self.check_write(healthy)
+        self.both_say(f"Writes to {cut_off} fail.")
+        wait_until("a true title", lambda: not any(
+            " is down" in plain(incident["title"]) for incident in self.story()["incidents"]), interval_s=0.2)
+
+    def test_the_advice_for_a_lost_quorum_includes_an_injected_partition(self):
+        self.watch()
+        self.inject(self.leader, "isolate")
+        for node in self.followers:
+            node.kill()
+        self.both_say(f"{self.leader} has no quorum", "Start or resume", "Also end the injected fault")
+        self.follower.start()
+        self.inject(self.leader, "clear")
+        self.check_write(self.leader)
+
     def test_a_voter_without_a_quorum_claims_nothing_about_the_others(self):
         self.watch()
         for node in self.followers:

@@ -187,6 +187,22 @@ other_endpoints() {
   echo "${list#,}"
 }
 
+# The original demo's own command breaks the connections, but must not pass for a partition.
+test_20_a_delay_of_plain_tc_is_named() {
+  local advice
+  on 1 tc qdisc add dev eth0 root netem delay 10000ms || return 1
+  eventually 40 status_names_netem || fail "$(cat /run/status)" || return 1
+  # shellcheck disable=SC2016 # The backticks are text.
+  advice=$(tr -s '\n ' ' ' </run/status | sed -n 's/.*`\(tc qdisc del [^`]*\)`.*/\1/p')
+  # shellcheck disable=SC2086 # $advice is a command line.
+  on 1 $advice || fail "the advice failed: $advice" || return 1
+  check_recovered
+}
+status_names_netem() {
+  on 1 graftd client -timeout 2s status >/run/status 2>&1
+  grep -q 'tc netem delays the packets of node1 by 10 s' /run/status
+}
+
 test_21_an_isolated_leader_is_replaced() {
   local old_leader
   old_leader=$(leader) || fail 'no leader' || return 1

@@ -168,8 +168,34 @@ Text render_leader_title(const IncidentAnalysis& analysis) {
   return text;
 }
 
+// Returns the members that the title names. The present tense leaves out those that have recovered.
+std::vector<std::string> affected_members(const IncidentAnalysis& analysis) {
+  std::vector<std::string> names = analysis.raw.members;
+  if (analysis.ongoing) {
+    std::erase_if(names,
+                  [&](const std::string& name) { return !analysis.raw.awaited.contains(name); });
+  }
+  return names.empty() ? analysis.raw.members : names;
+}
+
+// Returns true if the incident went on after one of those members had been started again.
+bool outlasted_restart(const IncidentAnalysis& analysis) {
+  constexpr std::int64_t rejoin_us = 4 * second;
+  const std::int64_t end_us = analysis.raw.to ? analysis.raw.to->from_us : analysis.ctx.now_us;
+  const std::vector<std::string> names = affected_members(analysis);
+  return !analysis.ctx.cluster.is_inferred() &&
+         std::ranges::any_of(analysis.raw.records, [&](const ObservationRecord& record) {
+           return std::holds_alternative<Started>(record.obs.body) &&
+                  contains_name(names, record.obs.member) &&
+                  record.obs.when.to_us + rejoin_us < end_us;
+         });
+}
+
 // Returns the state of an unavailable follower, such as "down" or "partitioned".
 std::string describe_outage(const IncidentAnalysis& analysis) {
+  if (outlasted_restart(analysis)) {
+    return "unavailable";
+  }
   switch (analysis.cause.kind) {
     case CauseCode::network_partition:
       return analysis.cause.likely ? "unreachable" : "partitioned";
@@ -190,7 +216,7 @@ std::string describe_outage(const IncidentAnalysis& analysis) {
 
 Text render_member_names(const IncidentAnalysis& analysis) {
   Text text;
-  const std::vector<std::string>& names = analysis.raw.members;
+  const std::vector<std::string> names = affected_members(analysis);
   for (std::size_t i = 0; i < names.size(); ++i) {
     if (i > 0) {
       text.push_back(plain(i + 1 == names.size() ? " and " : ", "));
@@ -222,11 +248,12 @@ Text render_current_leader(const IncidentAnalysis& analysis) {
 }
 
 Text render_follower_title(const IncidentAnalysis& analysis) {
-  const std::size_t count = analysis.raw.members.size();
+  const std::size_t count = affected_members(analysis).size();
+  const bool is_single = analysis.raw.members.size() == 1;
   Text text = render_member_names(analysis);
-  if (analysis.cause.kind == CauseCode::process_failed && count == 1) {
+  if (analysis.cause.kind == CauseCode::process_failed && is_single) {
     text = render_exit(analysis);
-  } else if (analysis.cause.kind == CauseCode::shutdown && count == 1) {
+  } else if (analysis.cause.kind == CauseCode::shutdown && is_single) {
     add_sentence(
         text,
         analysis.raw.to
@@ -240,8 +267,10 @@ Text render_follower_title(const IncidentAnalysis& analysis) {
   } else if (analysis.raw.to && !is_end_unobserved(analysis)) {
     const bool paused = analysis.cause.kind == CauseCode::process_paused;
     const char* const paused_format = count > 1 ? " were paused for {}." : " was paused for {}.";
+    const char* const other_format =
+        count > 1 && outlasted_restart(analysis) ? " {} {} for up to {}." : " {} {} for {}.";
     const Text suffix =
-        format_text(paused ? paused_format : " {} {} for {}.",
+        format_text(paused ? paused_format : other_format,
                     {plain(!paused ? verb_to_be(analysis, count)
                            : analysis.cause.uncertainty_us != 0
                                ? format_duration(pause_duration(analysis))

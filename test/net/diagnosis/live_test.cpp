@@ -117,6 +117,14 @@ TEST_CASE_FIXTURE(ThreeReports, "a disk is slow only if the slowness lasts") {
   CHECK(causes() == "disk-full c; slow-disk b");
 }
 
+TEST_CASE_FIXTURE(ThreeReports, "silence behind a netem delay is not a partition") {
+  silence_c(5);
+  c.netem_delay_us = 10 * one_second;
+  c.peers[0].rtt_us = c.peers[1].rtt_us = std::nullopt;
+  CHECK(causes() == "slow-link c");
+  CHECK(worst().explanation == "tc netem delays the packets of c by 10 s.");
+}
+
 TEST_CASE_FIXTURE(ThreeReports, "silence is a partition only while both sides run") {
   silence_c(5);
   CHECK(causes() == "network-partition c");

@@ -105,7 +105,8 @@ export class LogGridView extends HTMLElement {
       row.cells.forEach((cell, column) => {
         const i = span.first + column;
         // A committed entry is the same in every log, which fills in the row of a silent node.
-        const entry = entries.get(i) ?? (i <= node.commit ? reference?.get(i) : undefined);
+        const isShared = i <= Math.min(node.commit, leader?.commit ?? 0);
+        const entry = entries.get(i) ?? (isShared ? reference?.get(i) : undefined);
         const term = entry?.t ?? terms[column] ?? 0;
         lacksTerm ||= i <= node.last && term === 0;
         lacksContent ||= i <= node.last && !entry;
