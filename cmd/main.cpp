@@ -89,7 +89,7 @@ int run(const std::string& executable, const Arguments& arguments) {
        .operands = "COMMAND ...",
        .summary = "a distributed key-value store built on Raft, compatible with etcd's API",
        .examples = "graftd demo\n"
-"graftd node -id node0 ~/node0\n"
+                   "graftd node -id node0 ~/node0\n"
                    "graftd client put user kj\n"
                    "graftd help client put",
        .main_commands = {"demo", "node", "client", "vizor", "chaos"}});

@@ -76,7 +76,8 @@ void Injector::check_preconditions(const Fault& fault, bool force) const {
         device_list += (device_list.empty() ? "" : ", ") + device;
       }
       throw Error(ExitCode::not_found,
-                  fmt::format("there is no device {} on this machine; available devices: {}",
+                  fmt::format("there is no device {} on this machine; available devices: {}; to "
+                              "affect a node, use -on NODE",
                               shaping->device,
                               device_list));
     }

@@ -338,6 +338,7 @@ void declare_chaos(cli::Command& graftd, cli::OptionsHandler<Options> handler) {
        .examples = "graftd chaos kill node1\n"
                    "graftd chaos delay 200ms -on node1\n"
                    "graftd chaos split node0,node1\n"
+                   "graftd chaos delay 10000ms -dev eth0\n"
                    "graftd chaos clear",
        .env_prefix = "GRAFTD_CHAOS_",
        .shared_flags = {"endpoints", "certs", "token", "token-file"},

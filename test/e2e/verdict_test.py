@@ -198,10 +198,12 @@ class Experiments(TroubleCase):
         self.watch(5, ["-election-timeout", "2s"])
         harness.run_graftd("chaos", "split", f"{self.leader},{self.follower}",
                            "-endpoints", self.cluster.endpoints()).check_returncode()
+        self.assertNotEqual(self.leader.put("impatient", "write", timeout=0.2).status, 200)
         failover = wait_until("the failover", lambda: next((
             incident for incident in self.story()["incidents"]
             if incident["kind"].startswith("leader-") and incident.get("leader")), None), interval_s=0.2)
         self.assertGreaterEqual(failover["no_writes_ms"], 1500, failover)
+        self.assertIn("Writes were unavailable", plain(failover["impact"]))
 
     def test_provoked_elections_are_not_reported_as_churn(self):
         self.watch()

@@ -43,7 +43,8 @@ void EventLog::add_reports(const std::vector<ingest::StoredEvent>& events, std::
       reports.emplace_back(*std::move(report)).observed_us = clocks_.date(event, now_us);
       reports.back().is_shipped = is_shipped(event);
       // A member cannot know that an election was the purpose of an experiment.
-      const std::int64_t provoked = timeline_builder_.count_leaders_hit(now_us - diagnosis::election_window_us);
+      const std::int64_t provoked =
+          timeline_builder_.count_leaders_hit(now_us - diagnosis::election_window_us);
       reports.back().elections -= std::min(provoked, reports.back().elections);
     }
   }

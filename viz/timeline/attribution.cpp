@@ -157,11 +157,13 @@ void retract_guess(Incident& incident) {
   incident.steps = symptom.neutral_steps;
 }
 
-// A delayed member follows the leader again once the first heartbeats arrive, but has not recovered.
+// A delayed member follows the leader again once the first heartbeats arrive, but has not
+// recovered.
 void retract_recovery(Incident& incident, const Finding& delay) {
   for (Step& step : incident.steps) {
     const std::int64_t later_us = step.at.to_us + second;
-    const bool is_still_delayed = occurred_between(delay, later_us, later_us) || (delay.ongoing && delay.last_us < later_us);
+    const bool is_still_delayed =
+        occurred_between(delay, later_us, later_us) || (delay.ongoing && delay.last_us < later_us);
     if (step.icon == Icon::recovered && is_still_delayed) {
       step.text = format_text("The delayed messages began to reach {}.", {plain(step.member)});
     }
@@ -193,6 +195,9 @@ void adopt_findings(Incident& incident,
   }
   for (std::size_t i = 0; i < std::min(findings.size(), quoted_max); ++i) {
     add_sentence(explanation, {with_evidence(findings[i]->explanation, {findings[i]->evidence})});
+  }
+  if (findings.front()->is_injected && !findings.front()->ongoing) {
+    add_sentence(explanation, format_text("That fault has ended."));
   }
   incident.cause = findings.front()->cause;
   incident.likely = !is_proven && (incident.likely || !has_exited);

@@ -121,7 +121,7 @@ Text render_client_waits(const IncidentAnalysis& analysis, const WriteTracker::W
     add_sentence(text,
                  format_text("{} an \"outcome unknown\" error.",
                              {plain(capitalize(format_count(
-                                 waits.unknown, "client received", "clients received")))}));
+                                 waits.unknown, "request received", "requests received")))}));
   }
   return text;
 }
@@ -162,7 +162,8 @@ Text render_write_outage(const IncidentAnalysis& analysis) {
   const std::int64_t from_us = analysis.cause.since.from_us;
   const std::optional<WriteTracker::Waits> observed =
       analysis.ctx.writes.waits_between(from_us, from_us + outage->max_us);
-  if (observed && analysis.raw.leader_after) {
+  // Writes that came late or gave up early would understate the outage.
+  if (observed && analysis.raw.leader_after && observed->longest_us + second >= outage->min_us) {
     return render_client_waits(analysis, *observed);
   }
   const bool outlasts_input =

@@ -214,11 +214,10 @@ TEST_CASE("the device, the privileges, lo and the host's default route are check
   InjectorFixture fixture;
   ApplyRequest other_device = delay_request();
   std::get<Shaping>(other_device.fault.mechanism).device = "eth7";
-  CHECK(
-      fixture.apply_error(other_device) ==
-      std::pair{ExitCode::not_found,
-                std::string(
-                    "there is no device eth7 on this machine; available devices: eth0, eth1, lo")});
+  CHECK(fixture.apply_error(other_device) ==
+        std::pair{ExitCode::not_found,
+                  std::string("there is no device eth7 on this machine; available devices: eth0, "
+                              "eth1, lo; to affect a node, use -on NODE")});
   std::get<Shaping>(other_device.fault.mechanism).device = "lo";
   CHECK(fixture.apply_error(other_device).first == ExitCode::conflict);
   fixture.host.containerized = false;

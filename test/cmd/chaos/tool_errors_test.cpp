@@ -45,7 +45,7 @@ const std::vector<Row> table = {
      "RTNETLINK answers: Operation not permitted",
      ExitCode::no_privilege,
      false,
-     "-on node:"},
+     "-on NODE"},
     {"nft -f -",
      1,
      "Operation not permitted (you must be root)\nnetlink: Error: cache initialization failed: "

@@ -146,7 +146,7 @@ TEST_CASE("after the command limit, the server rejects commands and asks for a r
   }
   const http::Response rejected = fixture.command(R"({"action":"resume","node":"node0"})").value();
   CHECK(rejected.status == 409);
-  CHECK(contains(rejected.body, "start it again"));
+  CHECK(contains(rejected.body, "restart the program"));
 }
 
 }  // namespace graftd::lessons

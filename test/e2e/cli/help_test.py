@@ -125,7 +125,8 @@ class Conventions(unittest.TestCase):
         etcd = {"--data-dir": self.path + ".etcd", "--listen-peer-urls": f"http://{peer}",
                 "--listen-client-urls": f"http://{client}", "--advertise-client-urls": f"http://{client}"}
         for commands, settings, flags in (
-                (["node check", "node"], node, ["-haddr", "-raddr", "-listen-client", "-listen-peer", "-listen-metrics"]),
+                (["node check", "node"], node,
+                 ["-haddr", "-raddr", "-listen-client", "-listen-peer", "-listen-metrics"]),
                 (["etcd check", "etcd"], etcd,
                  [f"--listen-{kind}-urls" for kind in ("client", "client-http", "peer", "metrics")]),
                 (["vizor serve", "vizor lessons"], {}, ["-addr"]),

@@ -48,6 +48,16 @@ test("every message points forward, and each node's events keep their order", ()
   }
 });
 
+test("a follower that forwarded a write commits it after the leader", () => {
+  const reply = { id: "m", kind: "ForwardReply", to: "b" };
+  const list = [["a", "log.append", { src: "propose", entries: [{ op: "put", i: 2 }] }],
+    ["a", "commit", { from: 1, to: 2, by: "quorum" }], ["a", "msg.send", reply],
+    ["b", "msg.recv", reply], ["b", "commit", { from: 1, to: 2, by: "leader" }]];
+  const write = group(list.map(([node, type, d], n) => event(n, { node, type, d, term: 1 }))).before(9);
+  const { positions } = placeByCause(write.events());
+  assert.ok(positions.get(4) > positions.get(1));
+});
+
 test("an entry says what it holds, and a transaction does so once it is applied", () => {
   const tree = new EntryTree();
   const entries = [{ op: "put", key: "user", val: "kj" }, { op: "del", key: "a-long-key" },

@@ -73,6 +73,7 @@ export class Exchange {
  * @typedef {object} Recent What a node did last, which may turn out to belong to an exchange.
  * @property {Message[]} unanswered The requests that it has received and not yet answered.
  * @property {Message} [received] The latest request.
+ * @property {Message} [arrived] The latest message, which may be a reply.
  * @property {Message} [rejected] The latest AppendEntries that did not match its log.
  * @property {ClusterEvent} [truncation]
  * @property {Exchange} [preVote] Its latest round of pre-votes.
@@ -195,7 +196,9 @@ export class Exchanges {
     if (!message) return;
     this.#inFlight.delete(d["id"]);
     message.end = event;
-    if (event.type === "msg.drop" || isReply(asString(d["kind"]))) return;
+    if (event.type === "msg.drop") return;
+    recent.arrived = message;
+    if (isReply(asString(d["kind"]))) return;
     recent.received = message;
     recent.unanswered = [...recent.unanswered.slice(-ITEMS_MAX), message];
     if (d["verdict"] === "mismatch") recent.rejected ??= message;
@@ -274,7 +277,8 @@ export class Exchanges {
     for (const exchange of this.#replicating(event, d["from"], d["to"])) {
       if (d["by"] === "quorum") exchange.addMark(event);
       else if (exchange.kind === "write" && d["from"] > 0) {
-        exchange.addMessage(recent.received);
+        // A follower that forwarded the write learns of its commit from the ForwardReply.
+        exchange.addMessage(recent.arrived);
         exchange.addMark(event);
       }
     }
