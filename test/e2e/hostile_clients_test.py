@@ -144,13 +144,15 @@ class ForgedEvents(unittest.TestCase):
             wait_until("the event", lambda: vizor.get_json("/api/status")["state"]["nodes"])
             for path, body in (("/api/command", '{"action":"clear","node":"a-node"}'), ("/api/store", put)):
                 response = request(vizor.port, "POST", path, body, headers=headers)
-                self.assertIn("-nodes HOST:PORT", response.json()["error"]["message"])
+                self.assertIn("-nodes HOST:PORT", response.body.decode())
             cluster.flags = ["-vizor", vizor.url]
             node = cluster.start().nodes[0]
             wait_until("the node", lambda: "node0" in vizor.get_json("/api/status")["state"]["nodes"])
             response = request(vizor.port, "POST", "/api/store", put, headers=headers)
             self.assertEqual(response.status, 200, response.body)
             self.assertEqual(node.get("user").json(), {"user": "kj"})
+            response = request(vizor.port, "POST", "/api/command", '{"action":"clear","node":"a-node"}')
+            self.assertIn('there is no node "a-node"', response.json()["output"])
             self.assertEqual(RecordingHandler.paths, [])
 
 

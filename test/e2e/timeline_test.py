@@ -104,9 +104,5 @@ class IncidentTimeline(unittest.TestCase):
             return [(fault["kind"], fault["nodes"])
                     for fault in self.vizor.get_json("/api/status")["state"]["faults"]]
 
-        # The node's event may arrive before the injector's. Until both have arrived, the fault is listed as
-        # a partition.
-        result = wait_until("the fault", faults)
-        self.assertIn(result, ([("partition", [follower.id])], [("isolate", [follower.id])]))
-        wait_until("the injector's event", lambda: faults() == [("isolate", [follower.id])])
+        self.assertEqual(wait_until("the fault", faults), [("partition", [follower.id])])
         wait_until("the end of the fault", lambda: not faults())
