@@ -45,8 +45,12 @@ class VizorLogin(unittest.TestCase):
 
             url = vizor.url.replace("://", f"://ingester:{ingest_token}@")
             self.assertEqual(node.client("put", "a", "1", "-vizor", url).stderr, b"")
-            self.assertNotIn(b"was not notified", chaos(node, "delay", "1ms", "-vizor", url).stderr)
-            rejected = chaos(node, "delay", "2ms", "-vizor", url.replace(ingest_token, view_token))
+            # A node reports its own in-process faults, but `chaos` reports the signals that it sends.
+            pause = ("pause", "-for", "10ms")
+            accepted = chaos(node, *pause, "-vizor", url)
+            accepted.check_returncode()
+            self.assertNotIn(b"was not notified", accepted.stderr)
+            rejected = chaos(node, *pause, "-vizor", url.replace(ingest_token, view_token))
             self.assertIn(f"{vizor.url} was not notified: HTTP status 403", rejected.stderr.decode())
 
             body = {"action": "clear", "node": node.id}
