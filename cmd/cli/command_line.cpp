@@ -135,6 +135,11 @@ class ArgumentTranslator {
     return argument;
   }
 
+  // Returns true if the executable has commands, and the arguments have not yet named one.
+  bool is_before_command() const {
+    return command_->parent() == nullptr && !command_->commands().empty();
+  }
+
   // Also finds the flags of the program's other commands, since the command may still follow.
   const Flag* find_flag(const std::string& name) const {
     const Flag* flag = command_->find_flag(name);
@@ -157,7 +162,7 @@ class ArgumentTranslator {
       help_ = HelpForm::brief;
     } else if (flag->name == "help-all") {
       help_ = HelpForm::all;
-    } else if (command_->parent() != nullptr && selects_format(*flag)) {
+    } else if (!is_before_command() && selects_format(*flag)) {
       parse_output_format(*flag);
     } else if (const Flag* option = find_flag(flag->name)) {
       parse_flag(*option, *flag);

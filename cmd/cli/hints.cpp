@@ -108,7 +108,7 @@ std::string unknown_flag_message(const Command& command, const std::string& argu
   const std::string typed = argument.substr(0, argument.find('='));
   const std::string name = typed.substr(std::min(typed.find_first_not_of('-'), typed.size()));
   const std::string error = fmt::format("unknown flag {}; ", typed);
-  if (command.parent() == nullptr) {
+  if (command.parent() == nullptr && !command.commands().empty()) {
     return error + "flags follow the command, as in `graftd node -id node0 ~/node0`";
   }
   const std::string similar = similar_flag(command, name);
