@@ -72,7 +72,7 @@ class Cluster {
   void forget() { contacts_.clear(); }
 
  private:
-  // What was found at an address.
+  // The result of querying one client address.
   struct Contact {
     Node node;
     std::string cluster_id{};  // Empty if the node is paused or does not let the caller read it.

@@ -11,7 +11,7 @@ namespace {
 // After this much silence, at least one probe is missing.
 constexpr std::int64_t missed_probe_us = 2'000'000;
 
-bool is_heard(const MemberReport& report, const PeerMetrics& peer) {
+bool receives_from(const MemberReport& report, const PeerMetrics& peer) {
   return !peer.lost && std::min(peer.silent_us, report.running_us) < missed_probe_us;
 }
 
@@ -44,7 +44,7 @@ std::int64_t round_trip_limit_us(const MemberReport& report) {
 }
 
 bool reaches(const MemberReport& report, const PeerMetrics& peer) {
-  return is_heard(report, peer) && peer.rtt_us.has_value();
+  return receives_from(report, peer) && peer.rtt_us.has_value();
 }
 
 bool is_cut_off(const MemberReport& report) {
@@ -74,7 +74,7 @@ bool is_link_sound(const MemberReport& a, const MemberReport& b) {
   std::int64_t measured_us = limit_us;
   for (const auto& [report, other] : {std::pair(&a, &b), std::pair(&b, &a)}) {
     const PeerMetrics* peer = report->find_peer(other->id);
-    if (peer == nullptr || !is_heard(*report, *peer) || (has_been_probed && !peer->rtt_us) ||
+    if (peer == nullptr || !receives_from(*report, *peer) || (has_been_probed && !peer->rtt_us) ||
         peer->lossy_seconds >= threshold::lossy_seconds ||
         peer->black_holes >= threshold::black_holes) {
       return false;

@@ -922,7 +922,7 @@ class RuleEvaluation {
     add(std::move(finding), slowest_us);
   }
 
-  // The finding speaks only of the voters that report, because the others may have a leader behind
+  // The finding covers only the voters that report, because the others may have a leader behind
   // a firewall. A cluster is still forming until its first election, which begins term 2.
   void check_quorum() {
     NameSet members;

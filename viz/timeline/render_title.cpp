@@ -178,7 +178,7 @@ std::vector<std::string> affected_members(const IncidentAnalysis& analysis) {
   return names.empty() ? analysis.raw.members : names;
 }
 
-// Returns true if the incident went on after one of those members had been started again.
+// Returns true if the incident continued after one of those members had been started again.
 bool outlasted_restart(const IncidentAnalysis& analysis) {
   constexpr std::int64_t rejoin_us = 4 * second;
   const std::int64_t end_us = analysis.raw.to ? analysis.raw.to->from_us : analysis.ctx.now_us;

@@ -176,7 +176,7 @@ bool Builder::Impl::is_significant(const Observation& obs) {
       (is_leader_contact && last_following.contains(obs.member))) {
     return is_suspected;
   }
-  // A member that was just cut off keeps reporting its leader, which is no news of that leader.
+  // A member that was just cut off keeps reporting its leader, which may no longer be leading.
   if (const auto* fault = std::get_if<Fault>(&obs.body); fault != nullptr && fault->active) {
     return true;
   }

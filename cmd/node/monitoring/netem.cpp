@@ -58,7 +58,7 @@ std::optional<NetemDelay> parse_netem(std::string_view payload) {
   return NetemDelay{.device = device.data(), .delay = delay};
 }
 
-// Returns nullopt if there is no long delay, or if the kernel cannot be asked.
+// Returns nullopt if there is no long delay, or if the kernel cannot be queried.
 std::optional<NetemDelay> find_netem_delay() {
   const store::FileDescriptor socket(
       ::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_ROUTE));

@@ -227,7 +227,7 @@ class NodeRow {
     const { nodes = {}, faults = [] } = store.latest ?? {};
     const { live } = store.replay;
     let alive = nodes[this.name]?.alive;
-    // vizor also calls a node silent if only its peers do not hear from it.
+    // vizor also calls a node silent if only its peers receive nothing from it.
     if (alive === "silent" && store.latest?.leader) {
       alive = live.nodes.get(this.name)?.aliveAt(live.at);
     }
