@@ -1,16 +1,19 @@
 #!/usr/bin/env python3
-"""Tests that vizor reconstructs the state of a real hashicorp/raft cluster from its logs alone."""
+"""Tests that vizor shows the log lines of a real hashicorp/raft cluster with their level, message and fields."""
 
+import json
 import os
+import pathlib
 import shutil
 import subprocess
 import sys
 import tempfile
 import unittest
 
+from harness import Ports, Vizor, clean_environment, request, wait_until
+
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "..", "e2e"))
-from harness import Ports, Vizor, clean_environment, wait_until  # noqa: E402
 
 SOURCE = os.path.join(HERE, "hashicorp_server.go")
 LIBRARIES = "/usr/share/gocode"  # The GOPATH of Debian's Go library packages.
@@ -54,55 +57,32 @@ class HashicorpCluster:
     def log_path(self, name):
         return os.path.join(self.directory, f"{name}.log")
 
-    def apply(self, leader, count):
-        self.processes[leader].stdin.write(b"write\n" * count)
-        self.processes[leader].stdin.flush()
-
-    def kill(self, name):
-        self.processes[name].kill()
-        self.processes[name].wait()
+    def lines(self):
+        """Returns the server's name and the text of each complete line that has been logged."""
+        return [(name, line) for name in self.members
+                for line in pathlib.Path(self.log_path(name)).read_text(encoding="utf-8").split("\n")[:-1]]
 
 
 class Hashicorp(unittest.TestCase):
-    def test_leaders_votes_and_stopped_servers_are_inferred_from_logs(self):
-        with tempfile.TemporaryDirectory() as directory, HashicorpCluster(directory) as cluster:
-            tails = [argument for name in cluster.members for argument in ("-tail", cluster.log_path(name))]
-            with Vizor(directory, "serve", *tails) as vizor:
-                first = self.wait_agreement(vizor, 3)
-                # A server logs its index only with a snapshot, which needs 20 new entries.
-                cluster.apply(first, 60 + 20)
-                wait_until("a snapshot of the writes",
-                           lambda: self.state(vizor)["nodes"][first]["applied"] >= 60)
-                cluster.kill(first)
-                second = self.wait_agreement(vizor, 2)
-                self.assertNotEqual(first, second)
-                state = self.state(vizor)
-                self.assertEqual(state["nodes"][first]["alive"], "stopped")
-                self.assertIn(f"{first} is down. {second} is the leader · 2 of 3 up · ",
-                              state["verdict"]["text"])
-                self.assertEqual(vizor.get_json("/api/checks")["checks"], [])
-                self.check_events(vizor, first, second)
+    def test_log_lines_keep_their_level_message_and_fields(self):
+        directory = self.enterContext(tempfile.TemporaryDirectory())
+        with HashicorpCluster(directory) as cluster:
+            wait_until("a leader", lambda: any("entering leader state" in line for _, line in cluster.lines()))
+        vizor = self.enterContext(Vizor(directory))
+        expected = []
+        for name, line in cluster.lines():
+            response = request(vizor.port, "POST", "/log", json.dumps({"node": name, "message": line}),
+                               headers={"Content-Type": "application/json"})
+            self.assertLess(response.status, 300, response.body)
+            record = json.loads(line)
+            fields = {key: value for key, value in record.items() if not key.startswith("@")}
+            expected.append((name, record["@level"], record["@message"], fields))
 
-    @staticmethod
-    def state(vizor):
-        return vizor.get_json("/api/status")["state"]
-
-    def wait_agreement(self, vizor, count):
-        """Waits until exactly `count` servers are up and agree on the leader and term. Returns the leader."""
-        def agreed_leader():
-            state = self.state(vizor)
-            leader = state["leader"]
-            up = [node for node in state["nodes"].values() if node["alive"] == "up"]
-            same = all(node["leader"] == leader and node["term"] == state["term"] for node in up)
-            return leader if leader and len(up) == count and same else None
-        return wait_until(f"{count} servers with one leader", agreed_leader)
-
-    def check_events(self, vizor, first, second):
-        events = vizor.get_json("/api/events?n=1000")
-        inferred = {(event["type"], event["node"]) for event in events if "inferred" in event}
-        for kind, node in (("node.start", first), ("role.change", first), ("vote", second),
-                           ("snap.end", first), ("node.stop", first), ("role.change", second)):
-            self.assertIn((kind, node), inferred)
+        def shown():
+            return [(event["node"], event["d"]["level"], event["d"]["msg"], event["d"].get("kv", {}))
+                    for event in vizor.get_json("/api/events?n=1000") if "msg" in event["d"]]
+        wait_until("all lines", lambda: len(shown()) >= len(expected))
+        self.assertCountEqual(shown(), expected)
 
 
 if __name__ == "__main__":

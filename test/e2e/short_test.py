@@ -84,7 +84,6 @@ COMMANDS = [
     ("chaos resume node0", "resume"),
     ("chaos kill node0", "kill"),
     ("vizor check node0.out", "violat"),
-    ("vizor explain node0.err", "node0"),
 ]
 
 # The subcommands that keep running, or that need several nodes.

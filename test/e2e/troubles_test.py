@@ -250,8 +250,6 @@ class FailingClients(TroubleCase):
         self.assertRegex(found["certificate_rejected"],
                          r"not in ca.crt.*unverified certificate of apiserver \(.*valid from 2\S+ to 2\S+\)")
         self.assertRegex(found["not_found"], re.escape("admin at " + CULPRIT) + ".*lease.*PUT /v1/kv/inventory")
-        self.assertRegex(harness.run_graftd("vizor", "explain", self.leader.log_path("err")).stdout.decode(),
-                         "Client connections to node0 failed the certificate check")
         as_observer = functools.partial(run_client, "-endpoints", self.cluster.endpoints(),
                                         *self.cluster.credentials("anybody"), environment={"GRAFTD_TOKEN": observer})
         self.failures(as_observer, codes)

@@ -73,23 +73,6 @@ class UntrustedFiles(unittest.TestCase):
             self.assertIn(b"a page is referenced twice", run.stderr)
         self.assertFalse((self.directory / "node0").exists())
 
-    def test_explain_escapes_the_control_characters_of_a_log(self):
-        records = [
-            {"@message": "entering follower state", "follower": "Node at n1:8300 [Follower]"},
-            {"@message": "heartbeat timeout reached, starting election",
-             "last-leader-addr": HOSTILE + ":8300", "last-leader-id": HOSTILE},
-            {"@message": "entering candidate state", "node": "Node at n1:8300 [Candidate]", "term": 3},
-            {"@message": "entering leader state", "leader": "Node at n1:8300 [Leader]"}]
-        path = self.directory / "consul.log"
-        path.write_text("".join(
-            json.dumps({"@level": "info", "@module": "agent.server.raft",
-                        "@timestamp": f"2024-01-01T00:00:{5 * number:02}.000000Z", **record}) + "\n"
-            for number, record in enumerate(records)))
-        text = run_graftd("vizor", "explain", path).stdout
-        self.assert_escaped(text)
-        self.assertNotIn(b"\nforged", text)
-        self.assert_escaped(run_graftd("vizor", "explain", "-o", "json", path).stdout)
-
     def test_error_messages_escape_control_characters(self):
         for command in (("restore", "-id", "node0", HOSTILE), ("cert", "show"), ("vizor", "check")):
             self.assert_escaped(run_graftd(*command, self.directory / HOSTILE).stderr)

@@ -101,3 +101,19 @@ class Persistence(unittest.TestCase):
         """Returns the node ID of each node.stat event."""
         return [event["node"] for event in vizor.get_json("/api/events?n=5000")
                 if event["type"] == "node.stat"]
+
+
+class StandardInput(unittest.TestCase):
+    def test_a_recording_can_be_read_from_standard_input(self):
+        with tempfile.TemporaryDirectory(prefix="graftd-vizor-") as directory:
+            path = os.path.join(directory, "run.ndjson")
+            lines = simulate(path, 3)
+            checked = subprocess.run([graftd(), "vizor", "check", "-"], input=lines, text=True,
+                                     capture_output=True, timeout=60, check=False,
+                                     env=clean_environment())
+            self.assertEqual(checked.returncode, 0, checked.stderr)
+            self.assertRegex(checked.stdout, r": 1\d of 17 invariants hold; \d not checked")
+            with open(path, "rb") as recorded, \
+                    Vizor(directory, "replay", "-", stdin=recorded) as vizor:
+                self.assertGreaterEqual(vizor.get_json("/api/status")["journal"]["next"],
+                                        lines.count("\n"))

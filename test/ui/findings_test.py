@@ -17,7 +17,7 @@ import time
 import unittest
 
 import harness
-from harness import Cluster, Vizor, chaos, run_graftd, wait_until
+from harness import Cluster, Vizor, chaos, wait_until
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 DETECTION_S = 10
@@ -129,9 +129,8 @@ class Findings(unittest.TestCase):
         recording.write_bytes(b"".join(self.relay.recording))
         with Vizor(self.cluster.directory, "replay", recording) as replay:
             replayed = json.dumps(replay.get_json("/api/story")["findings"])
-        for output in (replayed, run_graftd("vizor", "explain", recording).stdout.decode()):
-            for node in self.followers:
-                self.assertIn(f"{node.id} has a slow disk", output)
+        for node in self.followers:
+            self.assertIn(f"{node.id} has a slow disk", replayed)
 
     def test_a_slow_leader_disk(self):
         self.start()

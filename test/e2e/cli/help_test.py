@@ -65,8 +65,7 @@ class Conventions(unittest.TestCase):
     def test_every_spelling_selects_json(self):
         self.cluster.start().client("put", "a", "1")
         output(*self.client, "snapshot", "save", self.path)
-        log = os.path.join(os.path.dirname(__file__), "../../fixtures/etcd-logs/follower-restarted/node0.log")
-        for command in ((*self.client, "get", "a"), (*self.client, "members"), ("version",), ("vizor", "explain", log),
+        for command in ((*self.client, "get", "a"), (*self.client, "members"), ("version",),
                         ("etcdutl", "snapshot", "status", self.path)):
             for spelling in ("-json", "--json=true", "-o json", "-w json", "-w=json", "--write-out=json"):
                 self.assertTrue(json.loads(output(*command, *spelling.split()).splitlines()[0]), (command, spelling))

@@ -7,7 +7,7 @@ import shutil
 import unittest
 
 from dropin.etcd_cluster import EtcdCluster, real_etcd
-from harness import Ports, request, run_graftd, wait_until
+from harness import Ports, request, run_client, run_graftd, wait_until
 
 REMOVED = "the member has been permanently removed from the cluster"
 
@@ -272,3 +272,17 @@ class Changing(MembersTestCase):
             second.start("--force-new-cluster").wait_ready()
             self.assertEqual(id_of(second, second), member_id)
             self.assertEqual(value_on(add(first, second).start().wait_ready()), "v")
+
+
+class Listing(unittest.TestCase):
+    def test_a_member_that_never_starts_is_listed(self):
+        with EtcdCluster(2) as cluster:
+            running = list(cluster.start().members)
+            absent = cluster.new_member()
+            wait_until("the addition", lambda: running[0].etcdctl(
+                "member", "add", absent.name, "--learner", f"--peer-urls={absent.peer_url}").returncode == 0)
+            number = next(entry["ID"] for entry in running[0].json("member", "list")["members"] if "name" not in entry)
+            for member in running:
+                member.output("get", "any")  # After a linearizable read, the member has applied the addition.
+                self.assertRegex(run_client("-endpoints", member.client_url, "members").stdout.decode(),
+                                 f"{number:x} +unstarted .* {absent.peer_url}")

@@ -42,6 +42,7 @@ def start_again(cluster, advice):
 
 # Members.
 
+
 def replace_member(cluster, advice):
     """The most common remedy. It removes the member first only if the message says so."""
     member = advice.member.halt()
@@ -65,11 +66,6 @@ def remove_member(cluster, advice):
 def run_removal(cluster, advice):
     cluster.give_up(advice.member)
     cluster.shell(advice.says("run `(.*?)`"))
-
-
-def leave_it_stopped(cluster, advice):
-    advice.says("stop the process")
-    cluster.give_up(advice.member)
 
 
 def remove_owner_of_address(cluster, advice):
@@ -139,6 +135,7 @@ def give_stranger_another_address(cluster, advice):
 
 # Addresses.
 
+
 def declare_move(cluster, advice):
     address_flag, list_flag, move = advice.says(r"new address in (\S+), .* all members in (\S+), and " + MOVE_FLAG)
     assert any(word.startswith(address_flag) for word in advice.member.process.args)
@@ -173,6 +170,7 @@ def update_address_on_etcd(cluster, advice):
 
 
 # Force.
+
 
 def force(cluster, member, *flags):
     """Forces `member`, and follows the hint in its log."""
@@ -310,6 +308,7 @@ def keep_both_clusters(cluster, advice):
 
 # Backups and exports.
 
+
 def restore_backup(cluster, advice):
     advice.says("[Rr]estore (a backup|a snapshot|the same file)")
     restore_cluster(cluster)
@@ -428,6 +427,7 @@ def restore_on_etcd(cluster, advice):
 
 # Space.
 
+
 def disarm(cluster, advice):
     for command in re.findall("etcdctl (?:defrag|alarm disarm)", advice.text):
         cluster.shell(command)
@@ -459,6 +459,7 @@ def free_space(cluster, advice):
 
 
 # Directories of etcd.
+
 
 def swap_from_etcd(cluster, *flags):
     """Asserts that etcd serves all acknowledged writes, adds some, and starts graftd in its place."""

@@ -30,11 +30,6 @@ def view(look):
 
 
 @view
-def explained(member):
-    return member.cluster.attempt("graftd vizor explain *.log").stdout
-
-
-@view
 def in_status(member):
     return member.cluster.attempt("graftd client status").stdout
 
@@ -106,6 +101,7 @@ def boot_until_it_opens(member, name, *flags):
 
 
 # One member is in trouble, and the others serve.
+
 
 def wiped_member_without_a_quorum(cluster):
     _, stopped, member = cluster.form()
@@ -342,6 +338,7 @@ def restored_alone_at_its_address(cluster):
 
 # A directory is at another address.
 
+
 def moved_member(cluster):
     return Advice(cluster.form()[2].halt().change_peer_address().boot())
 
@@ -374,6 +371,7 @@ def moved_etcd_member(cluster):
 
 
 # The quorum is lost, or a force has gone wrong.
+
 
 def quorum_lost(cluster):
     survivor, *others = cluster.form()
@@ -497,6 +495,7 @@ def forced_without_data(cluster):
 
 # Backups and exports.
 
+
 def only_a_backup_remains(cluster, size=3):
     cluster.backup = cluster.form(size)[0].save()
     for member in cluster.members:
@@ -572,6 +571,7 @@ def lagging_member(cluster):
 
 # Space runs out. The operator may delete the keys with the prefix junk/.
 
+
 def fill_with_junk(member):
     wait_until("a rejected write", lambda: 200 != request(
         member.client_port, "PUT", f"/v1/kv/junk/{next(member.cluster.numbers)}", JUNK).status, 60, 0)
@@ -620,6 +620,7 @@ def snapshot_does_not_fit(cluster):
 
 
 # One directory of etcd cannot be converted.
+
 
 def stopped_etcd(cluster, *flags):
     member, = cluster.form_etcd(1, *flags)
@@ -734,6 +735,7 @@ def fence_taken_for_a_backup(cluster):
 
 
 # The members of etcd do not agree on a conversion.
+
 
 def etcd_member_without_its_volume(cluster):
     member = cluster.form_etcd()[2]

@@ -22,12 +22,8 @@ REMEDIES = [
     # One member is in trouble, and the others serve.
     Row("but this directory does not have its data ... if this member is listed", when.wiped_member, do.replace_member,
         do.put_directory_back, only=DROP_IN),
-    Row("If the data is gone", when.explained(when.wiped_member), do.replace_member, do.put_directory_back,
-        only=DROP_IN),
     Row("and is exiting; to rejoin ... move {} aside{}", when.removed_member, do.replace_member),
     Row("or its usual -peers", when.removed_member_with_peers, do.replace_member, only=NODE),
-    Row("If the removal was intended", when.explained(when.removed_member), do.replace_member, do.leave_it_stopped,
-        only=DROP_IN),
     Row("Start the member again, or remove it", when.in_status(when.stopped_member), do.start_again, do.remove_member,
         only=DROP_IN),
     Row("start it, or run `graftd client members remove", when.long_silent_voter, do.start_again, do.run_removal,
@@ -45,8 +41,6 @@ REMEDIES = [
     Row("start an intact member; if there is none", when.damaged_value_that_an_entry_compares, do.export_this_member),
     Row("start the missing voters; if that", when.two_members_differ, do.keep_this_state),
     Row("to continue without those writes", when.only_member_lost_a_write, do.force_without_the_tail),
-    Row("If a quorum is healthy", when.explained(when.damaged_log), do.replace_member,
-        do.restore_all_and_lose_later_writes, only=DROP_IN),
     Row("or delete this file", when.damaged_incarnations, do.put_directory_back, do.delete_damaged_file, only=NODE),
     Row("is an old copy from when", when.copy_from_when_it_was_alone, do.replace_member),
     Row("the cluster lacks writes that are committed", when.majority_rolled_back, do.replace_and_lose_its_writes,
@@ -58,7 +52,6 @@ REMEDIES = [
     Row("where it stays; to move this node", when.joins_another_cluster, do.replace_member),
     Row("these are separate clusters", when.restored_alone_at_its_address, do.replace_member, do.stop_other_cluster,
         do.give_stranger_another_address),
-    Row("Compare the cluster IDs", when.explained(when.restored_alone_at_its_address), do.replace_member, only=DROP_IN),
 
     # A directory is at another address.
     Row("only if the member has moved", when.moved_member, do.declare_move),
@@ -117,12 +110,9 @@ REMEDIES = [
     Row("most of it is live data", when.in_response(when.full_store), do.delete_keys, do.raise_quota, only=DROP_IN),
     Row("The NOSPACE alarm makes ... shows where they are", when.in_status(when.full_store), do.delete_keys,
         do.raise_quota),
-    Row("The alarm then clears by itself", when.explained(when.full_store), do.delete_keys, do.raise_quota, only=NODE),
-    Row("Compact if history fills", when.explained(when.full_store), do.delete_keys, do.raise_quota, only=DROP_IN),
     Row("delete keys and compact first", when.small_newcomer, do.delete_keys, do.raise_quota),
     Row("free some space, or delete keys and compact the history", when.full_disk, do.delete_keys, do.free_space),
     Row("no room for the snapshot", when.snapshot_does_not_fit, do.delete_keys, do.free_space, only=NODE),
-    Row("Free space or enlarge the volume", when.explained(when.full_disk), do.free_space, only=NODE),
     Row("free some space there, or delete keys", when.in_response(when.full_disk), do.delete_keys, do.free_space,
         only=NODE),
 
@@ -217,8 +207,6 @@ NOT_REMEDIES = {
         "cmd/chaos/", "viz/sim/", "cmd/client/bench.cpp", "net/rest/chaos.cpp"],
     "The caller is asked to make its own request smaller.": [
         "core/replica/admission_control.cpp: delete some of them", "core/replica/errors.cpp: fewer overlapping ranges"],
-    "The text concerns only Consul, Nomad, Vault or etcd.": [
-        "viz/explain/catalog.cpp: |", "viz/explain: If it was reinstalled"],
     "The word is part of a statement or a name, and not of an instruction.": [
         "cmd/demo: export ",
         "net/revert: {} to restore", "cmd/node: after the move, a job", "cmd/node: has no further effect",
@@ -227,7 +215,6 @@ NOT_REMEDIES = {
         "cmd/restore: an export needs room", "cmd/restore: graftd restore: warning:",
         "core/formation: on a partial restore", "core/kv: remove member", "core/kv: since a restore",
         "core/replica: a put or a delete", "net/service: does not move", "store/etcd: cannot replace",
-        "store/log: delete it)", "store/state: check after the restore", "viz/explain: restarted with an empty",
-        "viz/explain: the restore ends", "viz/explain: took long to restore",
+        "store/log: delete it)", "store/state: check after the restore",
         "cmd/restore: graftd export: ", "store/archive: an archiver began", "store/archive: to rule out a restore"],
 }
