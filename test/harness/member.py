@@ -1,66 +1,38 @@
-"""Test harness that starts `graftd etcd` on loopback with etcd's flags and calls it with etcdctl."""
+"""Runs a member from etcd's flags, with `graftd etcd` or a real etcd."""
 
 import json
 import os
+import pathlib
 import shutil
 import subprocess
-import tempfile
-import unittest
 
-from harness import DEADLINE_S, Ports, check_no_alarm, graftd, request, slow_disk, wait_until
+from harness import gateway
+from harness.disks import fingerprint, slow_disk
+from harness.gateway import ALL_KEYS, Client
+from harness.http_client import request
+from harness.ports import Ports
+from harness.programs import clean_environment, etcdctl, etcdctl_output, graftd, real_etcd, real_etcdutl
+from harness.server import Server
+from harness.waiting import DEADLINE_S
 
-
-def require_program(name):
-    """Returns the path of the program `name`, or skips the test if it is not installed."""
-    path = shutil.which(name)
-    if path is None:
-        raise unittest.SkipTest(f"needs {name}")
-    return path
-
-
-def real_etcd():
-    """Returns the path of the etcd that the variable ETCD names (default: `etcd`), or skips the test."""
-    return require_program(os.environ.get("ETCD", "etcd"))
+ETCD, GRAFTD = "etcd", "graftd"
 
 
-def real_etcdutl(*arguments):
-    """Runs the etcdutl of real_etcd() and returns the CompletedProcess, with output as text.
-
-    The variable ETCDUTL can name the program. In etcd 3.4, etcdctl has these commands.
-    """
-    program = os.environ.get("ETCDUTL") or shutil.which("etcdutl", path=os.path.dirname(real_etcd())) or "etcdctl"
-    return subprocess.run([require_program(program), *arguments], capture_output=True, text=True, timeout=60,
-                          env={"ETCDCTL_API": "3"}, check=False)
-
-
-def etcdctl(endpoints, *arguments, stdin=""):
-    """Runs etcdctl to completion and returns the CompletedProcess, with output as text."""
-    return subprocess.run([require_program("etcdctl"), f"--endpoints={endpoints}", *arguments], input=stdin,
-                          capture_output=True, text=True, timeout=30, env={"ETCDCTL_API": "3"}, check=False)
-
-
-class Member:
-    """One server process. Its ports and data directory stay the same across restarts.
+class Member(Server):
+    """One process of `graftd etcd` or etcd, with the operations that both support.
 
     A test may change the attributes before start(). `settings` maps flag names, without dashes, to
     values that replace the defaults; None omits a flag.
     """
 
     def __init__(self, cluster, name):
-        self.cluster = cluster
-        self.name = name
-        self.client_port, self.peer_port, self.metrics_port = (Ports.allocate() for _ in range(3))
-        self.client_url = f"{cluster.scheme}://127.0.0.1:{self.client_port}"
-        self.peer_url = f"{cluster.peer_scheme}://127.0.0.1:{self.peer_port}"
-        self.directory = os.path.join(cluster.directory, name)
-        self.log_path = self.directory + ".log"
+        super().__init__(cluster, name)
+        self.metrics_port = Ports.allocate()
+        self.client_url = f"{cluster.scheme}://127.0.0.1:{self.http_port}"
+        self.peer_url = f"{cluster.peer_scheme}://127.0.0.1:{self.raft_port}"
+        self.database = pathlib.Path(self.data_file("snap/db"))  # Only etcd has this file.
         self.program = [graftd(), "etcd"]
         self.settings = {}
-        self.environment = {}
-        self.process = None
-
-    def __repr__(self):
-        return self.name
 
     def all_settings(self):
         """Returns the defaults merged with `settings`."""
@@ -78,12 +50,12 @@ class Member:
 
     def launch(self, *arguments):
         """Starts the process with only `arguments`. Returns self without waiting."""
-        inherited = {name: value for name, value in os.environ.items() if not name.startswith("ETCD_")}
-        with open(self.log_path, "ab") as log:
-            self.process = subprocess.Popen([*self.program, *arguments], stdin=subprocess.DEVNULL, stdout=log,
-                                            stderr=log, cwd=self.cluster.directory,
-                                            env={**inherited, **self.environment})
-        return self
+        return self.spawn([*self.program, *arguments], cwd=self.cluster.directory)
+
+    def start_as(self, program, *extra):
+        """Starts ETCD or GRAFTD and returns self without waiting."""
+        self.program = [real_etcd()] if program == ETCD else [*self.wrapper, graftd(), "etcd"]
+        return self.start(*extra)
 
     def delay_fsync(self, milliseconds):
         """Sets the time that each fsync takes. Call it for the first time before start()."""
@@ -92,45 +64,27 @@ class Member:
         with open(path, "w", encoding="ascii") as file:
             file.write(str(milliseconds))
 
-    def data_file(self, name):
-        """Returns the path of one of the member's files, such as "raft.db"."""
-        return os.path.join(self.directory, "member", name)
-
-    def log(self):
-        """Returns everything that the member has logged, including in earlier runs."""
-        with open(self.log_path, encoding="utf-8", errors="replace") as file:
-            return file.read()
-
-    def alive(self):
-        return self.process is not None and self.process.poll() is None
-
-    def wait_exit(self):
-        """Waits for the process to exit and returns its exit code."""
-        return self.process.wait(DEADLINE_S)
-
-    def kill(self):
-        self.process.kill()
-        self.wait_exit()
-
-    def terminate(self):
-        """Sends SIGTERM and returns the exit code."""
-        self.process.terminate()
-        return self.wait_exit()
-
     def probe(self, path):
         """Sends a GET to the metrics listener and returns the Response. Raises OSError if there is none."""
         return request(self.metrics_port, "GET", path, timeout=DEADLINE_S)
 
     def wait_ready(self, path="/readyz"):
         """Waits until the metrics listener answers `path` with 200, and returns self."""
-        def is_ready():
-            assert self.alive(), f"{self.name} exited with {self.process.returncode}"
-            try:
-                return self.probe(path).status == 200
-            except OSError:
-                return False
-        wait_until(f"{path} on {self.name}", is_ready, 2 * DEADLINE_S, 0.05)
+        self.wait_for(path, lambda: self.is_ready(path))
         return self
+
+    def is_ready(self, path="/readyz"):
+        try:
+            return self.probe(path).status == 200
+        except OSError:
+            return False
+
+    def is_leader(self):
+        try:
+            status = gateway.reply(self, "maintenance/status", timeout=1.0)
+            return status["leader"] == status["header"]["member_id"]
+        except (OSError, ValueError, KeyError):
+            return False
 
     def etcdctl(self, *arguments, stdin=""):
         """Runs etcdctl against this member and returns the CompletedProcess."""
@@ -138,52 +92,113 @@ class Member:
 
     def output(self, *arguments, stdin=""):
         """Runs etcdctl against this member, asserts that it succeeds, and returns its output."""
-        result = self.etcdctl(*arguments, stdin=stdin)
-        assert result.returncode == 0, f"etcdctl {' '.join(arguments)}: {result.stderr}"
-        return result.stdout
+        return etcdctl_output(self.client_url, *self.cluster.etcdctl_flags, *arguments, stdin=stdin)
 
     def json(self, *arguments):
         """Like output(), but returns the parsed result of `-w json`."""
         return json.loads(self.output(*arguments, "-w", "json"))
 
+    def refusal(self, *extra):
+        """Starts graftd, asserts that it fails without modifying the directory, and returns its error message."""
+        before = fingerprint(self.directory)
+        assert self.start_as(GRAFTD, *extra).wait_exit() == 1
+        assert fingerprint(self.directory) == before, f"{self.directory} was modified"
+        return self.error()
 
-class EtcdCluster:
-    """Members in a temporary directory. As a context manager, it stops and deletes them on exit."""
+    def error(self):
+        """Waits until graftd has failed, and returns its error message."""
+        assert self.wait_exit() == 1
+        return json.loads(self.last_log().splitlines()[-1])["detail"]
 
-    def __init__(self, size=3, flags=(), scheme="http", peer_scheme="http"):
-        self.directory = tempfile.mkdtemp(prefix="graftd-e2e-")
-        self.flags = list(flags)
-        self.etcdctl_flags = []
-        self.scheme = scheme
-        self.peer_scheme = peer_scheme
-        self.members = [Member(self, f"m{number}") for number in range(size)]
+    def check(self, *extra):
+        """Runs `graftd etcd check` with the member's flags. Returns the exit code and the output."""
+        flags = (f"--{name}={value}" for name, value in self.all_settings().items())
+        result = subprocess.run([*self.wrapper, graftd(), "etcd", "check", *flags, *self.cluster.flags, *extra],
+                                capture_output=True, text=True, timeout=60, check=False, cwd=self.cluster.directory,
+                                env={**clean_environment(), **self.environment})
+        return result.returncode, result.stdout + result.stderr
 
-    def __enter__(self):
-        return self
+    def call(self, path, /, **body):
+        """Repeats a request to the JSON gateway as the cluster's `login` until it succeeds, and returns the result."""
+        return Client(self, self.cluster.login).call(path, **body)
 
-    def __exit__(self, kind, error, trace):
-        for member in self.members:
-            if member.alive():
-                member.kill()
-            if member.process and kind is not None and not issubclass(kind, unittest.SkipTest):
-                print(f"--- {member.name} log ---\n{member.log()[-2000:]}")
-        check_no_alarm(member.log() for member in self.members if member.process)
+    def header(self):
+        """Waits until the member serves a linearizable read, and returns the response's header."""
+        return self.call("kv/range", key=b"any")["header"]
+
+    def put(self, key, value=b"value", **fields):
+        """Returns the revision of the write."""
+        return int(self.call("kv/put", key=key, value=value, **fields)["header"]["revision"])
+
+    def keys(self):
+        """Returns all keys with their values, revisions, versions and leases."""
+        return self.call("kv/range", **ALL_KEYS).get("kvs", [])
+
+    def history(self, first=2):
+        """Returns the compacted revision, or 0, and the later events from the revision `first`."""
+        last, events = int(self.header()["revision"]), []
+        for response in Client(self, self.cluster.login).watch(first) if first <= last else ():
+            if compacted := int(response.get("compact_revision", 0)):
+                return compacted, self.history(compacted + 1)[1]
+            events += response.get("events", [])
+            if events and int(events[-1]["kv"]["mod_revision"]) >= last:
+                break
+        return 0, events
+
+    def contents(self):
+        """Returns everything that must be the same after a move, except for users and members."""
+        leases = {}
+        for lease in self.call("lease/leases").get("leases", []):
+            details = self.call("lease/timetolive", ID=lease["ID"], keys=True)
+            leases[lease["ID"]] = details["grantedTTL"], sorted(details.get("keys", []))
+        return {"revision": self.header()["revision"], "keys": self.keys(), "history": self.history(), "leases": leases}
+
+    def member_list(self):
+        return {entry["ID"]: (entry.get("name"), entry["peerURLs"], entry.get("isLearner", False))
+                for entry in self.call("cluster/member/list")["members"]}
+
+    def fill(self):
+        """Writes a little of everything: versions, a compaction, a transaction, a deletion and leases."""
+        for lease in (101, 102):
+            self.call("lease/grant", ID=lease, TTL=3600 + lease)
+        self.put(b"old")
+        self.call("kv/compaction", revision=self.put(b"overwritten", b"1"), physical=True)
+        self.put(b"overwritten", b"2")
+        self.call("kv/txn", success=[{"request_put": {"key": key, "value": key}} for key in (b"z", b"deleted", b"a")])
+        self.call("kv/deleterange", key=b"deleted")
+        self.put(b"leased", lease=101)
+
+    def add_user(self, name, password, prefix=None):
+        """Adds a user and a role of that name, which may read and write the keys with `prefix`."""
+        self.call("auth/user/add", name=name, password=password)
+        self.call("auth/role/add", name=name)
+        if prefix:
+            end = prefix[:-1] + bytes([prefix[-1] + 1])
+            self.call("auth/role/grant", name=name, perm={"permType": "READWRITE", "key": prefix, "range_end": end})
+        self.call("auth/user/grant", user=name, role=name)
+
+    def enable_auth(self):
+        self.add_user("root", "root's password")
+        self.call("auth/enable")
+        self.cluster.login = "root", "root's password"
+
+    def flush(self):
+        """Makes etcd commit all earlier writes to its database."""
+        self.header()
+        self.call("maintenance/defragment")
+
+    def save(self, name="backup.db"):
+        """Saves a snapshot and returns its path."""
+        self.header()
+        path = os.path.join(self.cluster.directory, name)
+        self.output("snapshot", "save", path)
+        return path
+
+    def restore(self, snapshot, *extra):
+        """Replaces the data directory with the one that etcd's own tool makes from `snapshot`."""
         shutil.rmtree(self.directory, ignore_errors=True)
-
-    def initial_cluster(self):
-        return ",".join(f"{member.name}={member.peer_url}" for member in self.members)
-
-    def start(self):
-        """Starts all members, waits until they are ready, and returns self."""
-        for member in self.members:
-            member.start()
-        for member in self.members:
-            member.wait_ready()
-        return self
-
-    def new_member(self):
-        """Appends a member whose cluster state is "existing". The caller adds it by MemberAdd and starts it."""
-        member = Member(self, f"m{len(self.members)}")
-        member.settings["initial-cluster-state"] = "existing"
-        self.members.append(member)
-        return member
+        settings = self.all_settings()
+        flags = (f"--{name}={settings[name]}"
+                 for name in ("name", "data-dir", "initial-cluster", "initial-advertise-peer-urls"))
+        result = real_etcdutl("snapshot", "restore", snapshot, *flags, *extra)
+        assert result.returncode == 0, result.stderr

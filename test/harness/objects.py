@@ -9,7 +9,8 @@ import random
 import re
 import time
 
-from grpc_client import RANGE, TXN, Connection, GrpcError, field, header_revision, parse_fields, varint
+from harness.grpc_client import GrpcConnection, GrpcError, header_revision
+from harness.wire import RANGE, TXN, field, parse_fields, varint
 
 MIB, GIB = 1 << 20, 1 << 30
 RETRY_TIMEOUT_S = 120
@@ -104,7 +105,7 @@ class Client:
         deadline, is_retry = time.monotonic() + RETRY_TIMEOUT_S, False
         while True:
             try:
-                self.connection = self.connection or Connection(self.ports[0])
+                self.connection = self.connection or GrpcConnection(self.ports[0])
                 return self.connection.call(method, request), is_retry
             except (GrpcError, OSError) as error:
                 if time.monotonic() > deadline:
@@ -193,7 +194,7 @@ class Objects:
         Reads the node's current state, or with `at_own_revision` its history at this object's last write.
         """
         revision = field(4, self.revision()) if at_own_revision else b""
-        with Connection(port) as connection:
+        with GrpcConnection(port) as connection:
             for start in self.numbers[::500 * every]:
                 rest = self.numbers[start:]
                 response = connection.call(RANGE, key_range(rest) + field(3, 500) + revision + field(7, 1))

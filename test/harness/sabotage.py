@@ -42,7 +42,7 @@ def flip_in_memory(pid, text):
 def is_tail_recorded(member):
     """Returns true if the file `synced` names the last entry of the log, which has fewer than 128."""
     with open(member.data_file("synced"), "rb") as file:
-        return file.read(2)[1] == request(member.client_port, "GET", "/v1/status").json()["last_index"]
+        return file.read(2)[1] == request(member.http_port, "GET", "/v1/status").json()["last_index"]
 
 
 def content_hash(data):

@@ -105,6 +105,17 @@ def call_block(method, token):
     return b"".join(hpack_literal(*header) for header in call_headers(method, token))
 
 
+def call_frames(stream, method, message=None, declared_size=None):
+    """Returns the frames that start a call. The request is complete unless `declared_size` is given."""
+    fields = ((":method", "POST"), (":path", method), ("content-type", "application/grpc"))
+    block = b"".join(hpack_literal(name.encode(), value.encode()) for name, value in fields)
+    frames = frame(HEADERS, END_HEADERS, stream, block)
+    if message is not None:
+        frames += frame(DATA, 0 if declared_size else END_STREAM, stream,
+                        struct.pack(">BI", 0, declared_size or len(message)) + message)
+    return frames
+
+
 class HeaderField(ctypes.Structure):
     """nghttp2_nv."""
 
@@ -261,150 +272,3 @@ class Connection:
             await self.receive()
         self.tally.replies["http " + self.input[9:12].decode("latin-1")] += 1
         self.input.clear()
-
-
-class Stream:
-    """One gRPC call."""
-
-    def __init__(self, number, window, keeps_messages):
-        self.id = number
-        self.window = window
-        self.input = bytearray() if keeps_messages else None
-        self.outcome = None  # Set when the call ends, for example to "grpc 0".
-        self.detail = ""
-
-
-class Http2Connection(Connection):
-    """A gRPC connection. Its calls obey the server's limits, since a violation would end an attack early."""
-
-    def __init__(self, *arguments):
-        super().__init__(*arguments)
-        self.output = bytearray()
-        self.output_units = 0
-        self.streams = {}  # The open ones, by ID.
-        self.next_id = 1
-        self.window = DEFAULT_WINDOW
-        self.settings = {}  # The server's.
-        self.goaway = ""
-
-    async def start(self, window=LARGE_WINDOW, acknowledge=True):
-        """Exchanges settings. `window` is how many bytes the server may send on each stream."""
-        settings = struct.pack(">HIHI", HEADER_TABLE_SIZE, 0, INITIAL_WINDOW_SIZE, window)
-        await self.send(PREFACE + frame(SETTINGS, 0, 0, settings) + window_update(0, LARGE_WINDOW))
-        while not self.settings:
-            await self.receive()
-        if acknowledge:
-            await self.send(frame(SETTINGS, ACK, 0))
-
-    def stream_limit(self):
-        return self.settings[MAX_CONCURRENT_STREAMS]
-
-    async def open_stream(self, method, units=0, keeps_messages=False, headers=b""):
-        """Queues the headers of a call and returns its Stream. Waits while no more streams are allowed."""
-        while len(self.streams) >= self.stream_limit():
-            await self.exchange()
-        stream = self.streams[self.next_id] = Stream(self.next_id, self.settings[INITIAL_WINDOW_SIZE], keeps_messages)
-        self.next_id += 2
-        self.output += frame(HEADERS, END_HEADERS, stream.id, call_block(method, self.token) + headers)
-        self.output_units += units
-        return stream
-
-    def offer(self, stream, data, end=False):
-        """Queues as much of `data` as flow control allows. Returns the rest, or nothing if the call ended."""
-        rest = memoryview(b"" if stream.outcome else data)
-        while (size := min(len(rest), self.window, stream.window, FRAME_BYTES)) > 0:
-            self.output += frame(DATA, END_STREAM if end and size == len(rest) else 0, stream.id, rest[:size])
-            self.window -= size
-            stream.window -= size
-            rest = rest[size:]
-        return rest
-
-    async def write(self, stream, data, units=0, end=False):
-        """Queues all of `data`, and waits for flow-control credit if necessary."""
-        self.output_units += units
-        while data := self.offer(stream, data, end):
-            await self.exchange()
-
-    async def call(self, method, message, keeps_messages=False):
-        """Queues a unary call, which counts as one unit, and returns its Stream."""
-        stream = await self.open_stream(method, 1, keeps_messages)
-        await self.write(stream, grpc_message(message), end=True)
-        return stream
-
-    async def flush(self):
-        output, units = self.output, self.output_units
-        self.output, self.output_units = bytearray(), 0
-        if output:
-            await self.send(output, units)
-
-    async def exchange(self):
-        """Sends the queued frames and waits for input."""
-        await self.flush()
-        await self.receive()
-
-    async def pause(self, seconds):
-        """Sends the queued frames, sleeps, and processes the input that has arrived."""
-        await self.flush()
-        await asyncio.sleep(seconds)
-        for _ in range(64):
-            if not self.poll():
-                break
-
-    async def read_forever(self):
-        while True:
-            await self.pause(0.1)
-
-    async def next_message(self, stream):
-        """Returns the parsed fields of the stream's next message, or None if the call has ended."""
-        while len(stream.input) < (end := 5 + int.from_bytes(stream.input[1:5], "big")):
-            if stream.outcome:
-                return None
-            await self.exchange()
-        message = bytes(stream.input[5:end])
-        del stream.input[:end]
-        return parse_fields(message)
-
-    def poll(self):
-        if not super().poll():
-            return False
-        while len(self.input) >= (end := 9 + int.from_bytes(self.input[:3], "big")):
-            self.handle_frame(*struct.unpack_from(">BBI", self.input, 3), bytes(self.input[9:end]))
-            del self.input[:end]
-        return True
-
-    def handle_frame(self, kind, flags, number, payload):
-        stream = self.streams.get(number)
-        if kind == DATA and stream and stream.input is not None:
-            stream.input += payload
-        elif kind == HEADERS:
-            headers = decode_headers(payload)
-            outcome = f"grpc {headers['grpc-status']}" if "grpc-status" in headers else f"http {headers[':status']}"
-            self.tally.replies[outcome] += 1
-            if flags & END_STREAM:
-                self.end_stream(number, outcome, headers.get("grpc-message", ""))
-        elif kind == RST_STREAM:
-            outcome = f"reset {int.from_bytes(payload, 'big')}"
-            self.tally.replies[outcome] += 1
-            self.end_stream(number, outcome)
-        elif kind == WINDOW_UPDATE and (stream or number == 0):
-            (stream or self).window += int.from_bytes(payload, "big")
-        elif kind == SETTINGS and not flags & ACK:
-            self.handle_settings(dict(struct.iter_unpack(">HI", payload)))
-        elif kind == PING and not flags & ACK:
-            self.output += frame(PING, ACK, 0, payload)
-        elif kind == GOAWAY:
-            code = int.from_bytes(payload[4:8], "big")
-            self.tally.replies[f"goaway {code}"] += 1
-            self.goaway = f"GOAWAY {code} {payload[8:]!r}"
-
-    def handle_settings(self, changes):
-        old = self.settings or {MAX_CONCURRENT_STREAMS: math.inf, INITIAL_WINDOW_SIZE: DEFAULT_WINDOW}
-        if self.settings:  # start() acknowledges the first frame.
-            self.output += frame(SETTINGS, ACK, 0)
-        self.settings = old | changes
-        for stream in self.streams.values():
-            stream.window += self.settings[INITIAL_WINDOW_SIZE] - old[INITIAL_WINDOW_SIZE]
-
-    def end_stream(self, number, outcome, detail=""):
-        if stream := self.streams.pop(number, None):
-            stream.outcome, stream.detail = outcome, detail
