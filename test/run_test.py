@@ -95,7 +95,3 @@ class Ending(unittest.TestCase):
         self.assertEqual(self.read_alive(), b"", "a process survived")
         self.assertEqual(self.runner.wait(DEADLINE_S), 1)
         self.assertTrue((self.directory / "second.ran").exists())
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -13,9 +13,9 @@ import tempfile
 import time
 import urllib.request
 
+from harness import Ports, graftd, tls_context, wait_until
+
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(HERE, "..", "e2e"))
-from harness import Ports, graftd, tls_context, wait_until  # noqa: E402
 
 PROGRAM = graftd()
 START_TIMEOUT_S = 300  # A node may have to load or receive gigabytes.

@@ -16,9 +16,9 @@ import subprocess
 import sys
 import tempfile
 
-import workloads
-from clusters import PROGRAM, EtcdMembers
-from objects import GIB, parse_size
+from bench import workloads
+from bench.clusters import PROGRAM, EtcdMembers
+from harness.objects import GIB, parse_size
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 ETCD = os.environ.get("ETCD", "etcd")

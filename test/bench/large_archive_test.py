@@ -24,12 +24,11 @@ import time
 import uuid
 import zlib
 
-from clusters import cpu_s_of
-from grpc_client import TXN, Connection, field, varint
-
-from archive.archive_case import Archive, json_lines, output, revision_of
-from harness import Ports, request, wait_until
-from migration.swap_cluster import ETCD, GRAFTD, SwapCluster
+from bench.clusters import cpu_s_of
+from harness import ETCD, GRAFTD, Ports, SwapCluster, request, wait_until
+from harness.archive import Archive, json_lines, output, revision_of
+from harness.grpc_client import GrpcConnection
+from harness.wire import TXN, field, varint
 
 INTERVAL_S = 10
 SEGMENTS_PER_DAY = 86_400 // INTERVAL_S
@@ -177,7 +176,7 @@ def write_transactions(source, seconds):
     """Makes RATE changes per second in transactions of 100, because one client cannot send more puts to etcd."""
     choice = random.Random(1)
     values = [make_value(choice) for _ in range(1000)]
-    with Connection(source.client_port) as connection:
+    with GrpcConnection(source.http_port) as connection:
         begin = time.monotonic()
         for number in range(seconds * RATE // 100):
             time.sleep(max(0, begin + number * 100 / RATE - time.monotonic()))

@@ -20,10 +20,9 @@ import tempfile
 import threading
 import time
 
-import objects
-from clusters import PROGRAM, START_TIMEOUT_S, Graftd, request_json
-from harness import wait_until
-from objects import GIB, MIB, Client, Objects
+from bench.clusters import PROGRAM, START_TIMEOUT_S, Graftd, request_json
+from harness import objects, wait_until
+from harness.objects import GIB, MIB, Client, Objects
 
 UPDATE_PAUSE_S = 0.01
 SAMPLE = 20  # A sampled verification reads one page in this many.

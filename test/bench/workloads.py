@@ -15,8 +15,8 @@ import subprocess
 import time
 import urllib.request
 
-import objects
-from objects import GIB, MIB
+from harness import objects
+from harness.objects import GIB, MIB
 
 SMALL_VALUE_BYTES = 256
 BATCH = 50

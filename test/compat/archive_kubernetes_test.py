@@ -25,12 +25,9 @@ import sys
 import tempfile
 import time
 
-from hosts import REPOSITORY, run
+from compat.hosts import REPOSITORY, run
+from harness import EtcdCluster, Ports, clean_environment, graftd, real_etcd, real_etcdutl, request, wait_until
 from kubernetes import ApiServer
-
-sys.path[:0] = [str(REPOSITORY / "test/e2e"), str(REPOSITORY / "test/e2e/dropin")]
-from etcd_cluster import EtcdCluster, real_etcd, real_etcdutl  # noqa: E402
-from harness import Ports, clean_environment, graftd, request, wait_until  # noqa: E402
 
 TOOLS = ("kube-apiserver", "kube-controller-manager", "kubectl", "openssl", "etcdctl", "weed", "rclone")
 DEADLINE_S = 180
@@ -76,7 +73,7 @@ class Store(EtcdCluster):
         self.member.start().wait_ready("/health")
 
     def endpoints(self):
-        return f"127.0.0.1:{self.member.client_port}"
+        return f"127.0.0.1:{self.member.http_port}"
 
     def revision(self):
         return self.member.json("get", "none")["header"]["revision"]

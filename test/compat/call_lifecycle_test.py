@@ -4,17 +4,14 @@
 The events are in test/e2e/dropin/lifecycle.py, and the results in lifecycle_table.py. `-k EVENT` selects events.
 """
 
-import os
 import pathlib
 import re
 import subprocess
 import sys
 import unittest
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "e2e"))
-from dropin import lifecycle, lifecycle_table as table  # noqa: E402
-from dropin.etcd_cluster import real_etcd  # noqa: E402
-from harness import REPOSITORY, graftd  # noqa: E402
+from e2e.etcd import lifecycle, lifecycle_table as table
+from harness import REPOSITORY, graftd, real_etcd
 
 
 def etcd_rows():

@@ -19,10 +19,10 @@ import subprocess
 import sys
 import threading
 
+from docs.pages import Page
+from harness import REPOSITORY, Cluster, wait_until
+
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [os.path.join(HERE, "..", "e2e"), os.path.join(HERE, "..", "docs")]
-from harness import REPOSITORY, Cluster, wait_until  # noqa: E402
-from pages import Page  # noqa: E402
 
 EXAMPLES = pathlib.Path(REPOSITORY, "docs", "examples")
 TIMEOUT_S = 30

@@ -13,7 +13,6 @@ import unittest
 from harness import Ports, Vizor, clean_environment, request, wait_until
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(HERE, "..", "e2e"))
 
 SOURCE = os.path.join(HERE, "hashicorp_server.go")
 LIBRARIES = "/usr/share/gocode"  # The GOPATH of Debian's Go library packages.

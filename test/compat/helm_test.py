@@ -14,15 +14,12 @@ import os
 import re
 import shutil
 import subprocess
-import sys
 
 import yaml
 
-from hosts import REPOSITORY, Host, isolate, run
+from compat.hosts import REPOSITORY, Host, isolate, run
+from harness import Cluster, wait_until
 from kubernetes import ApiServer
-
-sys.path.insert(0, str(REPOSITORY / "test/e2e"))
-from harness import Cluster, wait_until  # noqa: E402
 
 CHART = REPOSITORY / "container/helm/graftd"
 GUIDE = REPOSITORY / "docs/operations/helm.md"

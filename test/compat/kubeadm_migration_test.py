@@ -17,7 +17,7 @@ import shutil
 import threading
 import urllib.request
 
-from hosts import isolate, run
+from compat.hosts import isolate, run
 from kubeadm import COMPONENTS, CONFIG_MAPS, DEADLINE_S, Node, check_voters, initialize, join, wait_until
 
 # isolate() puts graftd on PATH as `etcd`, so the real one is looked up before.

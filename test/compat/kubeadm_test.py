@@ -15,17 +15,14 @@ import json
 import re
 import shutil
 import ssl
-import sys
 import threading
 import time
 import urllib.request
 
 import yaml
 
-from hosts import REPOSITORY, Host, isolate, run
-
-sys.path.insert(0, str(REPOSITORY / "test/e2e"))
-from harness import wait_until  # noqa: E402
+from compat.hosts import REPOSITORY, Host, isolate, run
+from harness import wait_until
 
 COMPONENTS = ("kube-apiserver", "kube-controller-manager", "kube-scheduler")
 PKI = "/etc/kubernetes/pki"

@@ -26,10 +26,8 @@ import sys
 import threading
 import time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "e2e"))
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "hostile"))
-from harness import Cluster, Ports, wait_until  # noqa: E402
-from wire import field, parse_fields  # noqa: E402
+from harness import Cluster, Ports, wait_until
+from harness.wire import field, parse_fields
 
 CONFIG_MAPS = "/api/v1/namespaces/default/configmaps"
 WRITERS = 16

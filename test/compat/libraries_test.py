@@ -12,9 +12,9 @@ import shutil
 import subprocess
 import sys
 
+from harness import Cluster
+
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(HERE, "..", "e2e"))
-from harness import Cluster  # noqa: E402
 
 
 def etcd3gw(port):

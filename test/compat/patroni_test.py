@@ -20,8 +20,7 @@ import sys
 import tempfile
 import time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "e2e"))
-from harness import Cluster, Ports, wait_until  # noqa: E402
+from harness import Cluster, Ports, wait_until
 
 POSTGRES_BIN = os.path.dirname(max(glob.glob("/usr/lib/postgresql/*/bin/initdb"), default=""))
 USER = "nobody" if os.geteuid() == 0 else None  # PostgreSQL does not run as root

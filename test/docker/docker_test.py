@@ -15,9 +15,9 @@ import sys
 import time
 import traceback
 
+from docker.daemon import REPOSITORY, DockerDaemon, Failed, Unsupported, skip_reason
+
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, HERE)
-from daemon import REPOSITORY, DockerDaemon, Failed, Unsupported, skip_reason  # noqa: E402
 
 BASE_IMAGE = "graftd-base"
 IMAGES = ("raft-demo", "raft-client", "vizor", "chaos", "graftd-etcd")

@@ -17,9 +17,8 @@ import subprocess
 import sys
 import tempfile
 
-import flags
-import links
-from pages import REPOSITORY, Finding, all_pages
+from docs import flags, links
+from docs.pages import REPOSITORY, Finding, all_pages
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 CHECKS = ("links", "flags", "commands")

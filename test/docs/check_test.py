@@ -191,7 +191,3 @@ class DocumentationChecks(unittest.TestCase):
         self.append_block("false", "<!-- excerpt: it is false -->")
         code, output = self.run_checks("commands")
         self.assertEqual(code, 0, output)
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -11,7 +11,7 @@ import re
 import shlex
 import subprocess
 
-from pages import Finding
+from docs.pages import Finding
 
 # The page that must document all flags of each subcommand.
 REFERENCE_PAGES = {"etcd": "docs/guides/replacing-etcd.md",

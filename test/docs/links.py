@@ -6,7 +6,7 @@ Each check_* function yields Findings.
 import os
 import re
 
-from pages import Finding, tracked_files
+from docs.pages import Finding, tracked_files
 
 README_LINES_MAX = 200
 IMAGE_BYTES_MAX = 200_000

@@ -12,15 +12,15 @@ import re
 import shutil
 import signal
 import socket
-import struct
 import ssl
+import struct
 import subprocess
 import sys
 import time
 import urllib.error
 import urllib.request
 
-from pages import REPOSITORY, Finding, Page
+from docs.pages import REPOSITORY, Finding, Page
 
 TUTORIAL = "docs/getting-started/tutorial.md"
 BLOCK_TIMEOUT_S = 30.0

@@ -12,8 +12,9 @@ import resource
 import ssl
 import time
 
-from attacks import ATTACKS
-from wire import Connection, Http2Connection, Pacer, Tally
+from harness.grpc_client import Http2Connection
+from harness.wire import Connection, Pacer, Tally
+from hostile.attacks import ATTACKS
 
 CONCURRENT_ATTACKS = 5
 MEAN_ATTACK_S = 4

@@ -13,10 +13,10 @@ import ssl
 import struct
 import typing
 
-from wire import (AUTHENTICATE, CONTINUATION, DATA, END_HEADERS, END_STREAM, HEADERS, HEALTH, INITIAL_WINDOW_SIZE,
-                  LEASE_GRANT, PING, PRIORITY, PUT, RANGE, RST_STREAM, SETTINGS, TXN, WATCH, call_block,
-                  call_headers, field, frame, grpc_message, hpack_literal, http_request, prefix_range,
-                  window_update)
+from harness.wire import (AUTHENTICATE, CONTINUATION, DATA, END_HEADERS, END_STREAM, HEADERS, HEALTH,
+                          INITIAL_WINDOW_SIZE, LEASE_GRANT, PING, PRIORITY, PUT, RANGE, RST_STREAM, SETTINGS, TXN,
+                          WATCH, call_block, call_headers, field, frame, grpc_message, hpack_literal, http_request,
+                          prefix_range, window_update)
 
 # The user "reader" may read public/, which contains LARGE_KEYS. The user "writer" may write scratch/.
 ANONYMOUS, READER, WRITER = ("anonymous",), ("reader",), ("writer",)

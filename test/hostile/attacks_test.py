@@ -21,11 +21,10 @@ import statistics
 import sys
 import time
 
-sys.path.insert(1, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "e2e"))
-from attacker import plan, run_attacker, why_undelivered  # noqa: E402
-from attacks import ATTACKS, LARGE_KEYS  # noqa: E402
-from harness import REPOSITORY, Cluster, Node, graftd, request, run_graftd, wait_until  # noqa: E402
-from legitimate import MEMORY_GAUGE, PASSWORD, PAUSE_GAUGE, Failure, metric, run_client  # noqa: E402
+from harness import REPOSITORY, Cluster, Node, graftd, request, run_graftd, wait_until
+from hostile.attacker import plan, run_attacker, why_undelivered
+from hostile.attacks import ATTACKS, LARGE_KEYS
+from hostile.legitimate import MEMORY_GAUGE, PASSWORD, PAUSE_GAUGE, Failure, metric, run_client
 
 MIB = 1 << 20
 CLIENT_MEMORY = 128 * MIB

@@ -6,7 +6,7 @@ The user "app" may write the prefix "a/", below which STORES puts all data.
 import dataclasses
 import json
 
-from wire import field, prefix_range
+from harness.wire import field, prefix_range
 
 LEASE = 7  # Holds the small keys of the mixed store.
 WAITER_LEASE = 8

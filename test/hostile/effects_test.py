@@ -19,11 +19,10 @@ import struct
 import sys
 import time
 
-sys.path.insert(1, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "e2e"))
-from effect_table import ALL, CASES, DENIED, LEASE, OK, PADDING, STORES, WAITER_LEASE, Case  # noqa: E402
-from harness import REPOSITORY, Cluster, Node, wait_until  # noqa: E402
-from wire import (TXN, WATCH, Connection, Http2Connection, Tally, field, grpc_message, hpack_literal,  # noqa: E402
-                  http_request)
+from harness import REPOSITORY, Cluster, Node, wait_until
+from harness.grpc_client import Http2Connection
+from harness.wire import TXN, WATCH, Connection, Tally, field, grpc_message, hpack_literal, http_request
+from hostile.effect_table import ALL, CASES, DENIED, LEASE, OK, PADDING, STORES, WAITER_LEASE, Case
 
 MIB = 1 << 20
 MEMORY_LIMIT = 512 * MIB

@@ -16,8 +16,9 @@ import json
 import time
 
 from harness import http_connection, tls_context
-from wire import (AUTHENTICATE, LEASE_GRANT, LEASE_KEEP_ALIVE, PUT, RANGE, WATCH, Http2Connection, field,
-                  grpc_message, parse_fields, prefix_range)
+from harness.grpc_client import Http2Connection
+from harness.wire import (AUTHENTICATE, LEASE_GRANT, LEASE_KEEP_ALIVE, PUT, RANGE, WATCH, field, grpc_message,
+                          parse_fields, prefix_range)
 
 PASSWORD = "correct horse"
 TIMEOUT_S = 5  # As in etcdctl.

@@ -20,9 +20,9 @@ import sys
 import time
 import traceback
 
+from package.machine import REPOSITORY, Failed, Machine, Network, Unsupported, make_root, run
+
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, HERE)
-from machine import REPOSITORY, Failed, Unsupported, Machine, Network, make_root, run  # noqa: E402
 
 PAGE = os.path.join(REPOSITORY, "docs", "operations", "deployment.md")
 OUTPUT = os.path.join(REPOSITORY, "build", "package")

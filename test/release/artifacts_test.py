@@ -15,8 +15,8 @@ import sys
 import tarfile
 import tempfile
 
-from common import BASE_IMAGE, GRAFTD, REPOSITORY, documented, fresh_docker, fresh_machine, run_suite
 from machine import run
+from release.common import BASE_IMAGE, GRAFTD, REPOSITORY, documented, fresh_docker, fresh_machine, run_suite
 
 DIST = REPOSITORY / "build/dist"
 SUBCOMMANDS = {"graftd": ["node"], "raft-demo": ["node"], "raft-client": ["client"], "vizor": ["vizor", "serve"],

@@ -6,13 +6,12 @@ import pathlib
 import re
 import sys
 
+import daemon
+import machine
+
 REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
 GRAFTD = os.path.abspath(os.environ.get("GRAFTD", REPOSITORY / "build/release/graftd"))
 BASE_IMAGE = "graftd-base"
-
-sys.path[1:1] = [str(REPOSITORY / "test" / name) for name in ("docker", "package", "e2e")]
-import daemon  # noqa: E402
-import machine  # noqa: E402
 
 
 def documented(heading, path="docs/operations/installation.md"):

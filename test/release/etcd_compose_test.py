@@ -8,9 +8,9 @@ Needs root and docker-compose. Uses the graftd binary in $GRAFTD or build/releas
 import functools
 import shutil
 
-from common import BASE_IMAGE, GRAFTD, fresh_docker, run_suite
 from daemon import Unsupported
 from harness import wait_until
+from release.common import BASE_IMAGE, GRAFTD, fresh_docker, run_suite
 
 
 def check_deployment(compose):

@@ -10,9 +10,9 @@ import pathlib
 import subprocess
 import tempfile
 
-from common import GRAFTD, documented, fresh_machine, run_suite
 from harness import wait_until
 from machine import Unsupported
+from release.common import GRAFTD, documented, fresh_machine, run_suite
 
 GET = "etcdctl get color --print-value-only"
 

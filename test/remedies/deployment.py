@@ -12,8 +12,7 @@ import shutil
 import subprocess
 import typing
 
-from harness import DEADLINE_S, Ports, clean_environment, graftd, request, wait_until
-from migration.swap_cluster import ETCD, GRAFTD, SwapCluster, SwapMember
+from harness import DEADLINE_S, ETCD, GRAFTD, Member, Ports, SwapCluster, clean_environment, graftd, request, wait_until
 
 NODE, DROP_IN = "node", "etcd"  # The subcommands that run a member.
 
@@ -31,7 +30,7 @@ def value_of(key):
     return (b"value of " + key) * (1 + key[-1] % 2 * 50)
 
 
-class Machine(SwapMember):
+class Machine(Member):
     """One member. Its `usual_flags` apply to every start of graftd."""
 
     def __init__(self, cluster, name):
@@ -41,12 +40,8 @@ class Machine(SwapMember):
         self.kept_copy = self.directory + ".kept"  # Where a situation may leave an earlier copy of the directory.
 
     @property
-    def client_address(self):
-        return f"127.0.0.1:{self.client_port}"
-
-    @property
     def peer_address(self):
-        return f"127.0.0.1:{self.peer_port}"
+        return f"127.0.0.1:{self.raft_port}"
 
     def file(self, name):
         return pathlib.Path(self.data_file(name))
@@ -65,12 +60,10 @@ class Machine(SwapMember):
         if self.cluster.mode == DROP_IN:
             return self.start_as(GRAFTD, *flags)
         self.program = [*self.wrapper, graftd(), "node"]
-        self.log_offset = len(self.log()) if os.path.exists(self.log_path) else 0
         return self.launch(*self.node_flags(), *flags)
 
     def halt(self):
-        if self.alive():
-            self.kill()
+        self.kill()
         return self
 
     def wipe(self):
@@ -78,7 +71,7 @@ class Machine(SwapMember):
         return self
 
     def change_peer_address(self):
-        self.peer_port = Ports.allocate()
+        self.raft_port = Ports.allocate()
         self.peer_url = f"http://{self.peer_address}"
         self.settings["initial-cluster"] = self.cluster.initial_cluster()
         return self
@@ -250,7 +243,7 @@ class Deployment(SwapCluster):
             member.header()
 
         def is_complete():
-            listed = request(self.members[0].client_port, "GET", "/v1/members").json().get("members", [])
+            listed = request(self.members[0].http_port, "GET", "/v1/members").json().get("members", [])
             return expected == sorted((one["id"], one["raft_address"], one["role"]) for one in listed)
         wait_until(f"the members {expected}", is_complete, interval_s=0.05)
 

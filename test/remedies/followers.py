@@ -9,9 +9,7 @@ import re
 import shutil
 import signal
 
-from dropin.etcd_cluster import real_etcdutl
-from harness import wait_until
-from migration.swap_cluster import ETCD
+from harness import ETCD, real_etcdutl, wait_until
 from remedies.deployment import NODE, Advice, Deployment
 from remedies.situations import roll_back
 

@@ -8,10 +8,8 @@ import shutil
 import signal
 import subprocess
 
-from dropin.etcd_cluster import real_etcd, require_program
-from dropin.sabotage import falsify_history, flip_in_files, is_tail_recorded
-from harness import SmallDisk, request, wait_until
-from migration.swap_cluster import ETCD
+from harness import ETCD, SmallDisk, real_etcd, request, require_program, wait_until
+from harness.sabotage import falsify_history, flip_in_files, is_tail_recorded
 from remedies.deployment import NODE, Advice, Deployment
 
 SHORT_SEARCH = "GRAFTD_JOIN_TIMEOUT=3s"
@@ -41,7 +39,7 @@ def in_check(member):
 
 @view
 def in_response(member):
-    return request(member.client_port, "PUT", "/v1/kv/junk/more", JUNK).body.decode()
+    return request(member.http_port, "PUT", "/v1/kv/junk/more", JUNK).body.decode()
 
 
 @view
@@ -151,7 +149,7 @@ def added_member_never_starts(cluster):
     cluster.form(1)
     member = cluster.add_machine()
     join = json.dumps({"id": member.name, "addr": member.peer_address})
-    response = request(cluster.members[0].client_port, "POST", "/join?timeout=2s", join)
+    response = request(cluster.members[0].http_port, "POST", "/join?timeout=2s", join)
     return Advice(member, lambda: [response.body.decode()])
 
 
@@ -159,7 +157,7 @@ def address_of_a_lost_member(cluster):
     first, _, lost = cluster.form()
     cluster.give_up(lost)
     new = cluster.add_machine()
-    new.peer_port = lost.peer_port
+    new.raft_port = lost.raft_port
     new.usual_flags += cluster.join_flags(first)
     return Advice.of_command(new, " ".join(["graftd node check", *new.node_flags(), *new.usual_flags]))
 
@@ -196,7 +194,7 @@ def save_and_compact_log(member):
     member.boot("GRAFTD_SNAPSHOT_THRESHOLD=1", "GRAFTD_SNAPSHOT_INTERVAL=10ms", "GRAFTD_TRAILING_LOGS=1").write()
 
     def is_saved():
-        status = request(member.client_port, "GET", "/v1/status").json()
+        status = request(member.http_port, "GET", "/v1/status").json()
         return status["snapshot_index"] == status["last_index"]
     wait_until("a snapshot", is_saved)
     return member
@@ -574,7 +572,7 @@ def lagging_member(cluster):
 
 def fill_with_junk(member):
     wait_until("a rejected write", lambda: 200 != request(
-        member.client_port, "PUT", f"/v1/kv/junk/{next(member.cluster.numbers)}", JUNK).status, 60, 0)
+        member.http_port, "PUT", f"/v1/kv/junk/{next(member.cluster.numbers)}", JUNK).status, 60, 0)
 
 
 def full_store(cluster):
@@ -612,7 +610,7 @@ def snapshot_does_not_fit(cluster):
     first, = cluster.form(1, "-snapshot-threshold=1", "-trailing-logs=1", "-snapshot-interval=100ms")
     for number in range(120):
         first.put(b"junk/%d" % number, JUNK)
-    wait_until("a compacted log", lambda: request(first.client_port, "GET", "/v1/status").json()["first_index"] > 110)
+    wait_until("a compacted log", lambda: request(first.http_port, "GET", "/v1/status").json()["first_index"] > 110)
     new = cluster.add_machine()
     new.usual_flags.append("-disk-reserve=1MiB")
     limit_disk(new, 16 << 20)
@@ -637,7 +635,7 @@ def etcd_with_v2_keys(cluster):
     if b"--enable-v2" not in subprocess.run([real_etcd(), "--help"], capture_output=True, check=True).stdout:
         cluster.test.skipTest("needs an etcd with the v2 API")
     member, = cluster.form_etcd(1, "--enable-v2")
-    request(member.client_port, "PUT", "/v2/keys/leader?value=primary")
+    request(member.http_port, "PUT", "/v2/keys/leader?value=primary")
     return Advice(member.boot("--enable-v2"))
 
 

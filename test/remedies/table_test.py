@@ -8,9 +8,8 @@ import pathlib
 import re
 import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent))
-from harness import REPOSITORY  # noqa: E402
-from remedies.table import ARCHIVE_REMEDIES, NOT_REMEDIES, REMEDIES  # noqa: E402
+from harness import REPOSITORY
+from remedies.table import ARCHIVE_REMEDIES, NOT_REMEDIES, REMEDIES
 
 # Words in capitals are SQL or HTTP.
 ADVICE = re.compile(r"\b(?-i:(?![A-Z]{2}))(force|move|delete|remove|restore|export|replace|salvage|wipe|abandon)\b"

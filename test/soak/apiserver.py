@@ -9,11 +9,10 @@ import itertools
 import random
 import threading
 
-import objects
-from deployment import RECOVERY_TIMEOUT_S, RETRY_PAUSE_S, GrpcClient
-from grpc_client import PREFIX_BYTES, RANGE, GrpcError, field, header_revision, parse_fields
-from harness import wait_until
-from wire import LEASE_GRANT, PUT, WATCH
+from harness import objects, wait_until
+from harness.grpc_client import GrpcError, header_revision
+from harness.wire import LEASE_GRANT, PUT, RANGE, WATCH, field, parse_fields
+from soak.deployment import RECOVERY_TIMEOUT_S, RETRY_PAUSE_S, GrpcClient
 
 COMPACT = "/etcdserverpb.KV/Compact"
 WRITERS = 2
@@ -45,18 +44,6 @@ def check_object(pair):
     number = int(key.rpartition(b"-")[2])
     assert pair[5][0] == objects.value(number, version), f"version {version} of {key} has a wrong value"
     return number, version
-
-
-def messages(connection):
-    """Yields the fields of each message in the response stream of the current call."""
-    pending = b""
-    while not connection.has_ended:
-        connection.read_frame()
-        pending += b"".join(connection.chunks)
-        connection.chunks.clear()
-        while len(pending) >= (end := PREFIX_BYTES + int.from_bytes(pending[1:PREFIX_BYTES], "big")):
-            yield parse_fields(pending[PREFIX_BYTES:end])
-            pending = pending[end:]
 
 
 class ApiServer:
@@ -160,8 +147,9 @@ class ApiServer:
         while not self.stop_watching.wait(RETRY_PAUSE_S):
             try:
                 connection = client.connect()
-                connection.start(WATCH, field(1, objects.key_range(self.store.numbers) + field(3, revision + 1)))
-                for response in messages(connection):
+                request = field(1, objects.key_range(self.store.numbers) + field(3, revision + 1))
+                stream = connection.start(WATCH, request)
+                for response in map(parse_fields, connection.messages(stream)):
                     assert 5 not in response, f"the watcher is at {revision}, behind the compaction at {response[5]}"
                     for event in response.get(11, []):
                         revision = self.receive(parse_fields(parse_fields(event)[2][0]), revision)

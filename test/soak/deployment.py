@@ -2,8 +2,8 @@
 
 import time
 
-from grpc_client import Connection, GrpcError
-from harness import Cluster, run_graftd
+from harness import Cluster, etcdctl_credentials, run_graftd
+from harness.grpc_client import GrpcConnection, GrpcError
 
 NODES = 3
 RECOVERY_TIMEOUT_S = 120
@@ -26,7 +26,7 @@ class Deployment(Cluster):
                    *(f"-client={user}" for user in USERS if user != "admin")).check_returncode()
         self.reload_certificates()
         for node in self.nodes:
-            node.command = lambda *extra, plain=node.command: ["prlimit", f"--data={memory_limit}", *plain(*extra)]
+            node.wrapper = ["prlimit", f"--data={memory_limit}"]
 
     def reload_certificates(self):
         """Makes new connections use the present certificate files."""
@@ -39,30 +39,13 @@ class Deployment(Cluster):
         return self.contexts[name]
 
     def etcdctl_credentials(self, user):
-        return [f"--{flag}={self.certs(f'{user}/{file}')}"
-                for flag, file in (("cacert", "ca.crt"), ("cert", "tls.crt"), ("key", "tls.key"))]
+        return etcdctl_credentials(self.certs(user))
 
     def add_users(self):
         for kind, table in (("role", ROLES), ("user", USERS)):
             for name, grant in table.items():
                 result = self.client(kind, "set", name, grant)
                 assert result.returncode == 0, result.stderr
-
-
-class TlsConnection(Connection):
-    """A gRPC connection that starts TLS on its socket as soon as Connection has opened it."""
-
-    def __init__(self, port, context):
-        self.context = context
-        super().__init__(port, CALL_TIMEOUT_S)
-
-    @property
-    def socket(self):
-        return self.tls_socket
-
-    @socket.setter
-    def socket(self, plain):
-        self.tls_socket = self.context.wrap_socket(plain, server_hostname="127.0.0.1")
 
 
 class GrpcClient:
@@ -81,7 +64,8 @@ class GrpcClient:
 
     def connect(self):
         node = self.nodes[0]
-        self.connection = self.connection or TlsConnection(node.http_port, node.cluster.grpc_contexts[self.user])
+        if not self.connection:
+            self.connection = GrpcConnection(node.http_port, CALL_TIMEOUT_S, node.cluster.grpc_contexts[self.user])
         return self.connection
 
     def disconnect(self):

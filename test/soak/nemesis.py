@@ -6,11 +6,10 @@ import shutil
 import signal
 import time
 
-import objects
-from apiserver import CONSTANT_OBJECTS
-from deployment import RECOVERY_TIMEOUT_S, GrpcClient
-from grpc_client import RANGE, field, parse_fields
-from harness import chaos, request, run_graftd, wait_until
+from harness import chaos, objects, request, run_graftd, wait_until
+from harness.wire import RANGE, field, parse_fields
+from soak.apiserver import CONSTANT_OBJECTS
+from soak.deployment import RECOVERY_TIMEOUT_S, GrpcClient
 
 FAULTS = ("kill", "stop", "pause", "partition", "wipe", "transfer", "remove", "damage", "rotate", "full")
 # A small value is in memory, whereas the objects are on disk. The two have different repairs.

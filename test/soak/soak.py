@@ -30,17 +30,16 @@ import threading
 import time
 import unittest
 
+from harness import SmallDisk, Vizor, objects, request, wait_until
+from harness.archive import Archive, output
+from soak import claims
+from soak.apiserver import ApiServer, list_all
+from soak.deployment import NODES, RECOVERY_TIMEOUT_S, Deployment
+from soak.gauges import Gauges, anonymous_memory, descriptors, disk, memory
+from soak.nemesis import FAULTS, SMALL_KEY, SMALL_VALUE, Nemesis
+from soak.registers import Clients, now_us
+
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path[:0] = [HERE, os.path.join(HERE, "..", "e2e"), os.path.join(HERE, "..", "bench")]
-import claims  # noqa: E402
-import objects  # noqa: E402
-from apiserver import ApiServer, list_all  # noqa: E402
-from archive.archive_case import Archive, output  # noqa: E402
-from deployment import NODES, RECOVERY_TIMEOUT_S, Deployment  # noqa: E402
-from gauges import Gauges, anonymous_memory, descriptors, disk, memory  # noqa: E402
-from harness import SmallDisk, Vizor, request, wait_until  # noqa: E402
-from nemesis import FAULTS, SMALL_KEY, SMALL_VALUE, Nemesis  # noqa: E402
-from registers import Clients, now_us  # noqa: E402
 
 KEYS = 200
 # If a step takes longer than this, the status and stderr of every node are printed.

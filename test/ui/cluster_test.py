@@ -6,10 +6,9 @@ import subprocess
 import tempfile
 import unittest
 
-import harness
-from harness import Cluster, Vizor
+from harness import REPOSITORY, Cluster, Vizor
 
-RUN = os.path.join(harness.REPOSITORY, "test", "ui", "browser", "run.mjs")
+RUN = os.path.join(REPOSITORY, "test", "ui", "browser", "run.mjs")
 SCREENSHOTS = os.path.join(os.path.dirname(RUN), "screenshots.mjs")
 
 

@@ -16,8 +16,7 @@ import threading
 import time
 import unittest
 
-import harness
-from harness import Cluster, Vizor, chaos, wait_until
+from harness import Cluster, Vizor, chaos, fake_time, request, slow_disk, wait_until
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 DETECTION_S = 10
@@ -30,7 +29,7 @@ class Relay(http.server.BaseHTTPRequestHandler):
         body = self.rfile.read(int(self.headers["Content-Length"])).replace(b'"type":"fault.', b'"type":"hidden.')
         self.server.recording.append(body)
         headers = {name: self.headers[name] for name in ("Content-Type", "User-Agent")}
-        self.send_response(harness.request(self.server.vizor_port, "POST", self.path, body, headers=headers).status)
+        self.send_response(request(self.server.vizor_port, "POST", self.path, body, headers=headers).status)
         self.send_header("Content-Length", "0")
         self.send_header("Connection", "close")
         self.end_headers()
@@ -53,7 +52,7 @@ class Findings(unittest.TestCase):
         threading.Thread(target=self.relay.serve_forever).start()
         self.addCleanup(self.relay.shutdown)
         for node in self.cluster.nodes:
-            node.environment = harness.slow_disk(self.cluster.directory, node.log_path("delay"))
+            node.environment = slow_disk(self.cluster.directory, node.log_path("delay"))
         self.cluster.flags += ["-vizor", f"http://127.0.0.1:{self.relay.server_port}", "-quota-bytes", "4MiB"]
         self.leader = self.cluster.start().wait_leader()
         self.followers = [node for node in self.cluster.nodes if node is not self.leader]
@@ -174,7 +173,7 @@ class Findings(unittest.TestCase):
         node = self.followers[0]
         # A node does not load an expired certificate, so this one is valid for six more seconds.
         subprocess.run("openssl x509 -x509toreq -copy_extensions copy -in tls.crt -key tls.key | "
-                       f"{harness.fake_time(-86394)} openssl x509 -req -copy_extensions copy -days 1 "
+                       f"{fake_time(-86394)} openssl x509 -req -copy_extensions copy -days 1 "
                        "-CA ../ca.crt -CAkey ../ca.key -out new.crt && mv new.crt tls.crt",
                        shell=True, cwd=self.cluster.certs(node.id), check=True, capture_output=True)
         self.expect("peer-certificate", [node], "expires in")

@@ -11,9 +11,9 @@ import stat
 import subprocess
 import unittest
 
-from archive.archive_case import Archive, ArchiveCase, Relay, compact, now, revision_of, run, values_of
-from dropin.etcd_cluster import require_program
-from harness import DEADLINE_S, SmallDisk, clean_environment, graftd, wait_until
+from e2e.archive.archive_case import ArchiveCase, Relay, compact, now, values_of
+from harness import DEADLINE_S, SmallDisk, clean_environment, graftd, require_program, wait_until
+from harness.archive import Archive, revision_of, run
 
 CHURN = ("-base-interval", "100ms", "-keep", "100ms")  # Files are published and removed all the time.
 

@@ -3,9 +3,9 @@
 import re
 import shutil
 
-from archive.archive_case import Archive, ArchiveCase, compact, now, restore, run, values_of
-from harness import DEADLINE_S, file_hashes
-from migration.swap_cluster import ETCD, GRAFTD
+from e2e.archive.archive_case import ArchiveCase, compact, now, restore, values_of
+from harness import DEADLINE_S, ETCD, GRAFTD, file_hashes
+from harness.archive import Archive, run
 
 
 class ReplacedSource(ArchiveCase):

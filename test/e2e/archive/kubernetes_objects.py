@@ -1,6 +1,6 @@
 """Encodes Kubernetes objects as the API server stores them."""
 
-from dropin.calls import wire
+from harness import wire
 
 
 def encode(kind, namespace, name, owner=None, body=b"", is_being_deleted=False):

@@ -2,14 +2,12 @@
 
 import pathlib
 import re
-import sys
 
-from archive.archive_case import ArchiveCase, Relay, delete, json_lines, output
-from harness import REPOSITORY, is_sanitized
-from migration.swap_cluster import ETCD
-
-sys.path.append(str(pathlib.Path(REPOSITORY, "test", "bench")))
-from grpc_client import TXN, Connection, field, header_revision  # noqa: E402
+from e2e.archive.archive_case import ArchiveCase, Relay, delete
+from harness import ETCD, is_sanitized
+from harness.archive import json_lines, output
+from harness.grpc_client import GrpcConnection, header_revision
+from harness.wire import TXN, field
 
 MEMORY_MAX = 150 << 20
 
@@ -38,7 +36,7 @@ class LargeOnGraftd(ArchiveCase):
         source, archive = self.start_source("--max-txn-ops=1000")
         source.put(b"kept")
         archive.start().catch_up()
-        with Connection(source.client_port) as connection:
+        with GrpcConnection(source.http_port) as connection:
             for batch in range(100):
                 put_all(connection, (b"doomed/%02d/%03d" % (batch, number) for number in range(1000)))
             for _ in range(101):  # The next watch repeats these revisions instead of the large ones.
@@ -58,7 +56,7 @@ class LargeOnGraftd(ArchiveCase):
         source, archive = self.start_source()
         source.put(b"first")
         archive.start().catch_up().stop()
-        with Connection(source.client_port) as connection:
+        with GrpcConnection(source.http_port) as connection:
             parts = {put_all(connection, (b"left", b"right"), part.encode() * 50_000): part
                      for part in (f"{number:09} " for number in range(300))}
         relay = self.cut_once(150_750_000)

@@ -5,10 +5,10 @@ import re
 import signal
 import subprocess
 
-from archive.archive_case import (ArchiveCase, Relay, compact, delete, issue_certificates, now, revision_of, run,
-                                  values_of)
-from dropin.etcd_cluster import require_program
-from migration.swap_cluster import ETCD, Client, Rejected
+from e2e.archive.archive_case import ArchiveCase, Relay, compact, delete, issue_certificates, now, values_of
+from harness import ETCD, require_program
+from harness.archive import revision_of, run
+from harness.gateway import Client, Rejected
 
 
 def is_stale(archive):
@@ -52,7 +52,7 @@ class OutagesOfGraftd(ArchiveCase):
         members = sorted(self.cluster.members, key=lambda member: member.header()["member_id"] != status["leader"])
         archive.endpoints = ",".join(member.client_url for member in members)
         archive.start().catch_up()
-        self.assertRegex(archive.log(), rf"following the source endpoint=\S+:{members[1].client_port}")
+        self.assertRegex(archive.log(), rf"following the source endpoint=\S+:{members[1].http_port}")
         members[1].kill()
         self.source = members[0]
         self.source.put(b"after")
@@ -114,7 +114,7 @@ class OutagesOfGraftd(ArchiveCase):
         source = self.source = self.cluster.run(self.program)
         archive = self.archive = self.new_archive(self.cluster)
         source.put(b"before")
-        archive.endpoints = f"127.0.0.1:{source.client_port}"
+        archive.endpoints = f"127.0.0.1:{source.http_port}"
         archive.start().wait_log("if the source uses TLS, give -cacert, -cert and -key")
         archive.stop().start(*flags).catch_up()
         self.cluster.stop()

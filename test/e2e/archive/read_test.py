@@ -4,11 +4,12 @@ import asyncio
 import re
 import time
 
-from archive import kubernetes_objects
-from archive.archive_case import ArchiveCase, compact, delete, json_lines, now, output, run, values_of
-from dropin.calls import GrpcCall, wire
-from harness import Ports, request
-from migration.swap_cluster import ETCD, GRAFTD, Client
+from e2e.archive import kubernetes_objects
+from e2e.archive.archive_case import ArchiveCase, compact, delete, now, values_of
+from e2e.etcd.calls import GrpcCall
+from harness import ETCD, GRAFTD, Ports, request, wire
+from harness.archive import json_lines, output, run
+from harness.gateway import Client
 
 WEB = "/registry/deployments/shop/web"
 
@@ -110,7 +111,7 @@ class Basics(ArchiveCase):
             client.log_in()
             call.request = {(1, "create_request"): {(1, "key"): b"app/key", (3, "start_revision"): revision,
                                                     (1000, "stamps"): int(asks)}}
-            await call.begin(source.client_port, client.headers["Authorization"])
+            await call.begin(source.http_port, client.headers["Authorization"])
             while 11 not in (response := await call.connection.next_message(call.stream)):
                 pass
             call.close()

@@ -8,11 +8,10 @@ import shlex
 import shutil
 import threading
 
-from archive.archive_case import (BUMPS, ArchiveCase, compact, delete, keys_at, now, output, restore, revision_of,
-                                  values_of)
-from dropin.etcd_cluster import real_etcdutl
-from harness import wait_until
-from migration.swap_cluster import ETCD, GRAFTD, Client, Rejected
+from e2e.archive.archive_case import BUMPS, ArchiveCase, compact, delete, keys_at, now, restore, values_of
+from harness import ETCD, GRAFTD, real_etcdutl, wait_until
+from harness.archive import output, revision_of
+from harness.gateway import Client, Rejected
 
 
 class RandomWriter(threading.Thread):

@@ -3,10 +3,11 @@
 import base64
 import re
 
-from archive import kubernetes_objects
-from archive.archive_case import (ArchiveCase, compact, delete, issue_certificates, now, output, revision_of, run,
-                                  values_of)
-from migration.swap_cluster import ALL_KEYS, ETCD
+from e2e.archive import kubernetes_objects
+from e2e.archive.archive_case import ArchiveCase, compact, delete, issue_certificates, now, values_of
+from harness import ETCD
+from harness.archive import output, revision_of, run
+from harness.gateway import ALL_KEYS
 
 
 class RevertGraftd(ArchiveCase):

@@ -135,7 +135,3 @@ class Backups(unittest.TestCase):
                 self.assertEqual(rejected.returncode, 1)
                 self.assertRegex(rejected.stderr, b"cannot be restored: .*; nothing was written")
                 self.assertFalse(os.path.exists(target))
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -8,10 +8,9 @@ import struct
 import subprocess
 import unittest
 
-from dropin.access_test import call, enable_authentication, log_in
-from dropin.api_test import NOSPACE, b64
-from dropin.etcd_cluster import EtcdCluster, real_etcd, real_etcdutl
-from harness import DEADLINE_S, graftd, http_connection, run_client, run_graftd, wait_until
+from e2e.security.etcd_users import enable_authentication, log_in, post
+from harness import EtcdCluster, gateway, graftd, real_etcd, real_etcdutl, run_client, run_graftd, wait_until
+from harness.gateway import NOSPACE, b64
 
 EVERYTHING = {"key": b64("\0"), "range_end": b64("\0")}
 COMPACTED = "etcdserver: mvcc: required revision has been compacted"
@@ -44,8 +43,8 @@ class SnapshotTestCase(unittest.TestCase):
         self.member = self.cluster.start().members[0]
         self.root = pathlib.Path(self.cluster.directory)
 
-    def call(self, path, token=None, **body):
-        response = call(self.member, path, token, **body)
+    def post(self, path, token=None, **body):
+        response = post(self.member, path, token, **body)
         self.assertEqual(response.status, 200, response.body)
         return response.json()
 
@@ -89,10 +88,9 @@ class SnapshotTestCase(unittest.TestCase):
 
 class RestoredOnEtcd(SnapshotTestCase):
     def events(self, first, last, prev_kv):
-        connection = http_connection(self.member.client_port, DEADLINE_S, None)
+        create = {**EVERYTHING, "start_revision": first, "prev_kv": prev_kv}
+        connection = gateway.send(self.member, "watch", {"create_request": create})
         self.addCleanup(connection.close)
-        connection.request("POST", "/v3/watch", json.dumps(
-            {"create_request": {**EVERYTHING, "start_revision": first, "prev_kv": prev_kv}}))
         response, events = connection.getresponse(), []
         while not events or int(events[-1]["kv"]["mod_revision"]) < last:
             events += json.loads(response.readline())["result"].get("events", [])
@@ -135,7 +133,7 @@ class RestoredOnEtcd(SnapshotTestCase):
         self.write_history()
         self.call("kv/compaction", revision=5)
         self.check_history(5)
-        self.assertEqual(call(self.member, "kv/range", revision=4, **EVERYTHING).json()["message"], COMPACTED)
+        self.assertEqual(post(self.member, "kv/range", revision=4, **EVERYTHING).json()["message"], COMPACTED)
 
     def test_an_empty_store_and_one_compacted_at_its_last_delete_keep_their_revision(self):
         empty = self.save()
@@ -222,7 +220,7 @@ class RestoredOnEtcd(SnapshotTestCase):
 
     def test_a_token_survives_a_stay_on_etcd_unless_its_user_is_deleted_there(self):
         enable_authentication(self.member)
-        created = run_client("-endpoints", f"127.0.0.1:{self.member.client_port}",
+        created = run_client("-endpoints", f"127.0.0.1:{self.member.http_port}",
                              "-token", log_in(self.member, "root", "r"), "token", "new", "ann+1")
         self.assertEqual(created.returncode, 0, created.stderr)
         token = created.stdout.decode().strip()
@@ -232,7 +230,7 @@ class RestoredOnEtcd(SnapshotTestCase):
         self.member.output("--user=root:r", "user", "delete", "ann+1")
         for snapshot, status in ((with_user, 200), (self.save("--user=root:r"), 401)):
             self.restore_on_graftd(snapshot)
-            self.assertEqual(call(self.member, "kv/range", token, key=b64("app/k")).status, status)
+            self.assertEqual(post(self.member, "kv/range", token, key=b64("app/k")).status, status)
             self.assertIn("from etcd", self.member.output("--user=root:r", "get", "app/k"))
 
     def test_a_cluster_that_was_restored_with_a_revision_bump_returns_to_graftd(self):
@@ -285,7 +283,7 @@ class Etcdutl(SnapshotTestCase):
         snapshot, (revision, keys) = self.save(), self.state()
         self.restore_on_graftd(snapshot, "--bump-revision", "1000", "--mark-compacted")
         self.assertEqual(self.state(), (revision + 1000, keys))
-        self.assertEqual(call(self.member, "kv/range", revision=revision, **EVERYTHING).json()["message"], COMPACTED)
+        self.assertEqual(post(self.member, "kv/range", revision=revision, **EVERYTHING).json()["message"], COMPACTED)
         self.restore_on_graftd(self.save(), "--wal-dir", self.root / "wal", "--initial-memory-map-size=1024")
         self.assertGreater(self.state()[0], revision + 1000)
         self.assertEqual(self.state()[1], keys)

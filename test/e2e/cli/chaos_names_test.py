@@ -5,8 +5,7 @@ import re
 import shlex
 import unittest
 
-from dropin.etcd_cluster import EtcdCluster
-from harness import Cluster, run_graftd, wait_until
+from harness import Cluster, EtcdCluster, run_graftd, wait_until
 
 
 class Names(unittest.TestCase):
@@ -88,7 +87,7 @@ class Names(unittest.TestCase):
         with EtcdCluster(3) as cluster:
             first, second, third = cluster.members
             for number, member in enumerate(cluster.members, 1):
-                member.client_url = f"http://127.0.0.{number}:{first.client_port}"
+                member.client_url = f"http://127.0.0.{number}:{first.http_port}"
                 member.environment["GRAFTD_CHAOS"] = "false" if member is third else "true"
                 member.start()
             for member in cluster.members:

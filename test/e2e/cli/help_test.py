@@ -10,8 +10,7 @@ import socket
 import threading
 import unittest
 
-from harness import Cluster, Ports, request, run_graftd, start_graftd
-from short_test import subcommands
+from harness import Cluster, Ports, request, run_graftd, start_graftd, subcommands
 
 SCREEN_LINES = 32
 

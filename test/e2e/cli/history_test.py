@@ -10,8 +10,8 @@ import shutil
 import subprocess
 import unittest
 
-from dropin.etcd_cluster import EtcdCluster, real_etcd, real_etcdutl
-from harness import Cluster, clean_environment, graftd, request, run_client, wait_until
+from harness import (Cluster, EtcdCluster, clean_environment, graftd, real_etcd, real_etcdutl, request, run_client,
+                     wait_until)
 
 
 def output(target, *arguments, **options):
@@ -276,7 +276,7 @@ class Usage(unittest.TestCase):
                 member = cluster.start().members[0]
                 for number in range(100):
                     body = {"key": base64.b64encode(key_of(number).encode()).decode(), "value": "eHh4" * 30_000}
-                    if request(member.client_port, "POST", "/v3/kv/put", json.dumps(body)).status != 200:
+                    if request(member.http_port, "POST", "/v3/kv/put", json.dumps(body)).status != 200:
                         break
 
                 def alarm():

@@ -7,7 +7,7 @@ import subprocess
 import tempfile
 import unittest
 
-from client_test import Server
+from e2e.cli.fake_node import Server
 from harness import clean_environment, graftd, run_graftd
 
 PAGES = ("graftd", "graftd-node", "graftd-client", "graftd-vizor", "graftd-chaos")

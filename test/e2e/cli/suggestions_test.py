@@ -8,7 +8,7 @@ import subprocess
 import time
 import unittest
 
-from client_test import Server, run_against
+from e2e.cli.fake_node import Server, run_against
 from harness import Cluster, Ports, clean_environment, graftd, run_client, run_graftd, wait_until
 
 # Each entry is an invalid command line and the command or flag that its error suggests.

@@ -3,14 +3,10 @@
 import base64
 import collections
 import json
-import os
-import sys
 import urllib.parse
 
-from harness import REPOSITORY
-
-sys.path.append(os.path.join(REPOSITORY, "test", "hostile"))
-import wire  # noqa: E402
+from harness import wire
+from harness.grpc_client import Http2Connection, Stream
 
 CODES = {1: "Canceled", 2: "Unknown", 3: "InvalidArgument", 7: "PermissionDenied", 12: "Unimplemented", 13: "Internal",
          14: "Unavailable", 16: "Unauthenticated"}
@@ -92,10 +88,10 @@ class GrpcCall(Call):
     lost_connection = UNAVAILABLE
 
     async def begin(self, port, token=None, requires_leader=False):
-        self.connection = connection = wire.Http2Connection()
+        self.connection = connection = Http2Connection()
         await connection.open(port, None)
         await connection.start(window=wire.DEFAULT_WINDOW)
-        self.stream = connection.streams[1] = wire.Stream(1, wire.DEFAULT_WINDOW, keeps_messages=True)
+        self.stream = connection.streams[1] = Stream(1, wire.DEFAULT_WINDOW, keeps_messages=True)
         block = wire.call_block(self.kind.method, token) + wire.hpack_literal(b"hasleader", b"true") * requires_leader
         connection.output += wire.frame(wire.HEADERS, wire.END_HEADERS, 1, block)
         await self.send_request()

@@ -8,8 +8,8 @@ import socket
 import subprocess
 import unittest
 
-from dropin.etcd_cluster import EtcdCluster, etcdctl, real_etcd
-from harness import DEADLINE_S, REPOSITORY, Cluster, Ports, file_hashes, graftd, request, run_graftd, wait_until
+from harness import (DEADLINE_S, REPOSITORY, Cluster, EtcdCluster, Ports, etcdctl, file_hashes, graftd, real_etcd,
+                     request, run_graftd, wait_until)
 
 
 def messages(member):
@@ -61,7 +61,7 @@ class CommandLine(unittest.TestCase):
 
     def test_the_advice_to_raise_a_limit_ends_at_its_maximum(self):
         def errors(size):
-            with socket.create_connection(("127.0.0.1", member.client_port), DEADLINE_S) as connection:
+            with socket.create_connection(("127.0.0.1", member.http_port), DEADLINE_S) as connection:
                 connection.sendall(b"POST /v3/kv/put HTTP/1.1\r\nHost: a\r\nContent-Length: 99000000\r\n\r\n")
                 return member.etcdctl("put", "k", stdin="v" * size).stderr, connection.makefile().read()
         with EtcdCluster(1, ["--max-request-bytes=1000"]) as cluster:
@@ -98,14 +98,14 @@ class CommandLine(unittest.TestCase):
             wait_until("READY=1", lambda: b"READY=1" in systemd.recv(1000))
             self.assertEqual(member.json("member", "list")["members"][0]["name"], "m0")
             self.assertEqual(messages(member).count("ignoring etcd flag"), 1)
-            self.assertEqual(request(member.client_port, "POST", "/v3/kv/range", '{"key":"YQ=="}').status, 404)
+            self.assertEqual(request(member.http_port, "POST", "/v3/kv/range", '{"key":"YQ=="}').status, 404)
             self.assertEqual(member.terminate(), 0)
 
     def test_graftd_variables_set_what_etcd_has_no_flag_for(self):
         with EtcdCluster(1) as cluster:
             member, events = cluster.members[0], pathlib.Path(cluster.directory, "events.ndjson")
             member.environment = {"GRAFTD_EVENTS": str(events), "GRAFTD_TXN_OPS_MAX": "700"}
-            port = member.start().wait_ready().client_port
+            port = member.start().wait_ready().http_port
             wait_until("an event", lambda: events.exists() and '"role.change"' in events.read_text())
             self.assertIn("GRAFTD_CHAOS=true", str(request(port, "GET", "/chaos").body))
             pairs = json.dumps({f"k{i}": "" for i in range(701)})
@@ -127,7 +127,7 @@ class CommandLine(unittest.TestCase):
             member.output("put", "k", "v")
             # A restart replaces the stale socket file, and a new name does not lock the member out.
             member.kill()
-            os.unlink(member.log_path)
+            os.unlink(member.log_path())
             wait_for_message(member.launch(*flags, "--name=renamed"), "ready to serve client requests")
             self.assertEqual(member.output("get", "k"), "k\nv\n")
 
@@ -136,12 +136,12 @@ class CommandLine(unittest.TestCase):
             for member in cluster.members:
                 member.name += "@zone:" + "x" * 200
                 member.settings = {"listen-peer-urls": f"http://127.0.0.1:0,{member.peer_url}",
-                                   "listen-client-urls": f"{member.client_url},http://127.0.0.2:{member.client_port}"}
+                                   "listen-client-urls": f"{member.client_url},http://127.0.0.2:{member.http_port}"}
             for member in cluster.start().members:
-                self.assertIn(member.name, etcdctl(f"127.0.0.2:{member.client_port}", "member", "list").stdout)
+                self.assertIn(member.name, etcdctl(f"127.0.0.2:{member.http_port}", "member", "list").stdout)
                 for header, status in (("Accept-Language", 200), ("Origin", 403)):
                     headers = {"Host": "etcd.example", header: "other"}
-                    self.assertEqual(request(member.client_port, "GET", "/version", headers=headers).status, status)
+                    self.assertEqual(request(member.http_port, "GET", "/version", headers=headers).status, status)
                 wait_for_message(member, "established TCP streaming connection with remote peer")
 
 
@@ -151,7 +151,7 @@ class Listeners(unittest.TestCase):
             port = Ports.allocate()
             member = cluster.members[0].start(f"--listen-client-http-urls=http://127.0.0.1:{port}").wait_ready()
             for path in ("/health", "/metrics", "/v1/status"):
-                self.assertEqual([request(one, "GET", path).status for one in (port, member.client_port)], [200, 404])
+                self.assertEqual([request(one, "GET", path).status for one in (port, member.http_port)], [200, 404])
             self.assertNotEqual(etcdctl(f"127.0.0.1:{port}", "--command-timeout=1s", "put", "a", "1").returncode, 0)
             self.assertEqual(member.output("get", "a"), "")
 

@@ -1,55 +1,17 @@
 """Tests etcd compatibility with recorded exchanges, a comparison with a real etcd, and etcdctl."""
 
-import base64
 import json
 import os
-import shutil
 import subprocess
 import sys
-import tempfile
 import unittest
 
-from harness import REPOSITORY, Cluster, Node, Ports, request, run_graftd, wait_until
-
-sys.path.insert(0, os.path.join(os.path.dirname(__file__), "etcd"))
-import pair  # noqa: E402
+from e2e.etcd import pair
+from harness import (ETCD, REPOSITORY, Cluster, EtcdCluster, Node, etcdctl_command, etcdctl_output, request, run_graftd,
+                     wait_until)
+from harness.gateway import b64
 
 RECORDINGS = os.path.join(REPOSITORY, "test", "e2e", "etcd")
-
-ETCDCTL_ENVIRONMENT = {**os.environ, "ETCDCTL_API": "3"}
-
-
-def encoded(text):
-    return base64.b64encode(text.encode()).decode()
-
-
-class Etcd:
-    """A one-member etcd with default settings. The variable ETCD selects the binary (default: `etcd`)."""
-
-    def __init__(self):
-        program = shutil.which(os.environ.get("ETCD", "etcd"))
-        if program is None:
-            raise unittest.SkipTest("etcd is not installed: apt-get install etcd-server")
-        self.directory = tempfile.TemporaryDirectory()
-        self.port = Ports.allocate(2)
-        client, peer = (f"http://127.0.0.1:{self.port + number}" for number in (0, 1))
-        self.process = subprocess.Popen(
-            [program, "--data-dir", self.directory.name, "--listen-client-urls", client,
-             "--advertise-client-urls", client, "--listen-peer-urls", peer,
-             "--initial-advertise-peer-urls", peer, "--initial-cluster", f"default={peer}"],
-            stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-        wait_until("etcd", self.is_healthy)
-
-    def is_healthy(self):
-        try:
-            return request(self.port, "GET", "/health").status == 200
-        except OSError:
-            return False
-
-    def stop(self):
-        self.process.kill()
-        self.process.wait(10)
-        self.directory.cleanup()
 
 
 class EtcdCompatibility(unittest.TestCase):
@@ -57,6 +19,10 @@ class EtcdCompatibility(unittest.TestCase):
         self.cluster = Cluster(3)
         self.addCleanup(self.cluster.__exit__, None, None, None)
         self.cluster.start()
+
+    def start_etcd(self):
+        """Returns the only member of a real etcd with default settings."""
+        return self.enterContext(EtcdCluster(1)).members[0].start_as(ETCD).wait_ready("/health")
 
     def test_responses_match_the_recorded_responses_of_etcd(self):
         played = subprocess.run(
@@ -67,10 +33,9 @@ class EtcdCompatibility(unittest.TestCase):
         self.assertEqual(played.returncode, 0, played.stdout)
 
     def test_random_requests_get_the_same_responses_as_from_etcd(self):
-        etcd = Etcd()
-        self.addCleanup(etcd.stop)
+        etcd = self.start_etcd()
         found = []
-        differences = pair.compare(etcd.port, self.cluster.nodes[1].http_port, 3000, 1,
+        differences = pair.compare(etcd.http_port, self.cluster.nodes[1].http_port, 3000, 1,
                                    found.append)
         self.assertEqual(differences, 0, "\n".join(found[:5]))
 
@@ -79,9 +44,9 @@ class EtcdCompatibility(unittest.TestCase):
         follower = next(node for node in self.cluster.nodes if node is not leader)
         for number in range(6):
             self.assertEqual(leader.request("PUT", f"/v1/kv/k{number}", bytes(900_000)).status, 200)
-        one, every = {"key": encoded("k0")}, {"key": encoded("k"), "range_end": encoded("l")}
-        put = {"request_put": {"key": encoded("z"), "value": encoded("done")}}
-        value = encoded("\0" * 900_000)
+        one, every = {"key": b64("k0")}, {"key": b64("k"), "range_end": b64("l")}
+        put = {"request_put": {"key": b64("z"), "value": b64("done")}}
+        value = b64("\0" * 900_000)
         txn = follower.request("POST", "/v3/kv/txn", json.dumps({"success": [{"request_range": one}] * 10 + [put]}))
         ranges = [response["response_range"] for response in txn.json()["responses"][:-1]]
         self.assertEqual([found["kvs"][0]["value"] == value for found in ranges], [True] * 10)
@@ -90,17 +55,8 @@ class EtcdCompatibility(unittest.TestCase):
         self.assertEqual(follower.get("z").json(), {"z": "done"})
         self.assertEqual(follower.request("GET", "/v1/kv/k5").status, 404)
 
-    def etcdctl_command(self, *arguments, endpoints=None):
-        if shutil.which("etcdctl") is None:
-            raise unittest.SkipTest("etcdctl is not installed: apt-get install etcd-client")
-        return ["etcdctl", "--endpoints", endpoints or self.cluster.endpoints(), *arguments]
-
     def etcdctl(self, *arguments, stdin="", endpoints=None):
-        result = subprocess.run(self.etcdctl_command(*arguments, endpoints=endpoints), input=stdin,
-                                capture_output=True, text=True, timeout=20, check=False,
-                                env=ETCDCTL_ENVIRONMENT)
-        self.assertEqual(result.returncode, 0, result.stderr)
-        return result.stdout
+        return etcdctl_output(endpoints or self.cluster.endpoints(), *arguments, stdin=stdin)
 
     def test_etcdctl_reads_writes_and_watches(self):
         self.assertEqual(self.etcdctl("put", "app/a", "1"), "OK\n")
@@ -112,9 +68,9 @@ class EtcdCompatibility(unittest.TestCase):
 
     def test_etcdctl_watches_and_runs_a_program_for_each_change(self):
         watch = subprocess.Popen(
-            self.etcdctl_command("watch", "--prefix", "app/", "--", "sh", "-c",
-                                 'echo "$ETCD_WATCH_EVENT_TYPE $ETCD_WATCH_KEY"'),
-            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True, env=ETCDCTL_ENVIRONMENT)
+            etcdctl_command(self.cluster.endpoints(), "watch", "--prefix", "app/", "--", "sh", "-c",
+                            'echo "$ETCD_WATCH_EVENT_TYPE $ETCD_WATCH_KEY"'),
+            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True)
         self.addCleanup(watch.stdout.close)
         self.addCleanup(watch.wait, 10)
         self.addCleanup(watch.kill)
@@ -126,14 +82,13 @@ class EtcdCompatibility(unittest.TestCase):
         self.assertEqual(output, ['"PUT" "app/a"\n', '"DELETE" "app/a"\n'])
 
     def test_an_etcd_snapshot_can_be_restored_as_a_graftd_cluster(self):
-        etcd = Etcd()
-        self.addCleanup(etcd.stop)
-        etcd_address = f"127.0.0.1:{etcd.port}"
+        etcd = self.start_etcd()
+        etcd_address = f"127.0.0.1:{etcd.http_port}"
         lease = self.etcdctl("lease", "grant", "3600", endpoints=etcd_address).split()[1]
         for number in range(500):
-            body = json.dumps({"key": pair.b64encode(f"k{number % 300}"), "value": pair.b64encode("x" * number),
+            body = json.dumps({"key": b64(f"k{number % 300}"), "value": b64("x" * number),
                                "lease": str(int(lease, 16)) if number == 407 else "0"})
-            request(etcd.port, "POST", "/v3/kv/put", body)
+            request(etcd.http_port, "POST", "/v3/kv/put", body)
         self.etcdctl("del", "k1", endpoints=etcd_address)
         file = os.path.join(self.cluster.directory, "etcd.db")
         self.etcdctl("snapshot", "save", file, endpoints=etcd_address)
@@ -143,9 +98,9 @@ class EtcdCompatibility(unittest.TestCase):
         self.cluster.nodes.append(node)
         node.start()
         wait_until("leadership of the restored node", node.is_leader)
-        everything = json.dumps({"key": pair.b64encode("\0"), "range_end": pair.b64encode("\0")})
+        everything = json.dumps({"key": b64("\0"), "range_end": b64("\0")})
         original, restored = (request(port, "POST", "/v3/kv/range", everything).json()
-                              for port in (etcd.port, node.http_port))
+                              for port in (etcd.http_port, node.http_port))
         self.assertEqual(restored["kvs"], original["kvs"])
         self.assertGreater(int(restored["header"]["revision"]), int(original["header"]["revision"]))
         self.assertEqual(node.request("GET", f"/v1/leases/{int(lease, 16)}").json()["keys"], [{"key": "k107"}])

@@ -5,15 +5,12 @@ during a start. lifecycle_table.py has the expected results.
 """
 
 import asyncio
-import base64
 import contextlib
-import json
 import re
 import socket
 
-from dropin.calls import KINDS, OK, PASSWORD, GrpcCall, JsonCall
-from dropin.etcd_cluster import EtcdCluster
-from harness import request, wait_until
+from e2e.etcd.calls import KINDS, OK, PASSWORD, GrpcCall, JsonCall
+from harness import EtcdCluster, gateway, wait_until
 
 TIMEOUT_S = 60
 LEASE = 7
@@ -41,7 +38,7 @@ class Scenario(contextlib.ExitStack):
     def set_up(self, size, *flags):
         members = self.enter_context(EtcdCluster(size, ["--bcrypt-cost=4", *flags])).members
         self.member, self.other = members[0], members[-1]
-        self.port = self.member.client_port
+        self.port = self.member.http_port
         for member in members:
             member.program = self.program
             member.start()
@@ -58,10 +55,8 @@ class Scenario(contextlib.ExitStack):
                     if name == "observe" or (name in WAITERS and age == "open"):
                         self.admin("kv/put", key=call.key + b"/0")
 
-    def post(self, path, token=None, port=None, **fields):
-        body = json.dumps(fields, default=lambda value: base64.b64encode(value).decode())
-        return request(port or self.port, "POST", "/v3/" + path, body, TIMEOUT_S,
-                       {"Authorization": token} if token else {})
+    def post(self, path, token=None, member=None, **fields):
+        return gateway.post(member or self.member, path, token, timeout=TIMEOUT_S, **fields)
 
     def log_in(self, user):
         return self.post("auth/authenticate", name=user, password=PASSWORD).json()["token"] if self.has_users else None
@@ -117,7 +112,7 @@ class Scenario(contextlib.ExitStack):
                                if call.name in kinds and (self.has_users or call.name != "login")))
 
     async def restart_slowly(self, token=None):
-        self.admin("kv/range", key=b"key", port=self.other.client_port)
+        self.admin("kv/range", key=b"key", member=self.other)
         self.member.kill()
         self.other.kill()
         self.member.start()
@@ -194,7 +189,7 @@ class Scenario(contextlib.ExitStack):
         self.set_up(3)
         member_id = self.admin("maintenance/status")["header"]["member_id"]
         await self.open_calls()
-        self.admin("cluster/member/remove", ID=member_id, port=self.other.client_port)
+        self.admin("cluster/member/remove", ID=member_id, member=self.other)
         await self.record_shutdown()
 
 

@@ -2,8 +2,8 @@
 
 import collections
 
-from dropin.calls import DISCONNECTED, ENDED, KINDS, OK, UNAVAILABLE
-from dropin.lifecycle import WAITERS
+from e2e.etcd.calls import DISCONNECTED, ENDED, KINDS, OK, UNAVAILABLE
+from e2e.etcd.lifecycle import WAITERS
 
 # `seen` is an outcome, or a set of outcomes between which a race decides.
 Row = collections.namedtuple("Row", "events age kinds seen transports", defaults=(("gRPC", "JSON"),))

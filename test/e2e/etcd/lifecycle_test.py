@@ -6,10 +6,9 @@ import json
 import socket
 import unittest
 
-from dropin import lifecycle, lifecycle_table
-from dropin.calls import UNAVAILABLE, GrpcCall, JsonCall, wire
-from dropin.etcd_cluster import EtcdCluster
-from harness import DEADLINE_S, graftd, http_connection, request
+from e2e.etcd import lifecycle, lifecycle_table
+from e2e.etcd.calls import UNAVAILABLE, GrpcCall, JsonCall
+from harness import DEADLINE_S, EtcdCluster, graftd, http_connection, request, wire
 
 
 class CallLifecycle(unittest.TestCase):
@@ -38,7 +37,7 @@ class CallLifecycle(unittest.TestCase):
             calls = GrpcCall("watch", b"key"), GrpcCall("put", b"key"), JsonCall("put", b"key")
             for call in calls:
                 self.addCleanup(call.close)
-                await call.begin(member.client_port, token, requires_leader=True)
+                await call.begin(member.http_port, token, requires_leader=True)
             self.assertIn("it has no leader", scenario.post("maintenance/status", token).json()["message"])
             self.assertEqual(len(scenario.post("cluster/member/list").json()["members"]), 2)
             self.assertEqual(await calls[0].outcome(), UNAVAILABLE)  # Its client can try another member.
@@ -51,7 +50,7 @@ class CallLifecycle(unittest.TestCase):
 
     def test_a_shutdown_ends_a_native_watch_with_an_error(self):
         member, = self.enterContext(EtcdCluster(1)).start().members
-        connection = self.enterContext(contextlib.closing(http_connection(member.client_port, DEADLINE_S, None)))
+        connection = self.enterContext(contextlib.closing(http_connection(member.http_port, DEADLINE_S, None)))
         connection.request("GET", "/v1/watch?key=a")
         response = connection.getresponse()
         member.process.terminate()
@@ -59,8 +58,8 @@ class CallLifecycle(unittest.TestCase):
 
     def test_pipelined_keep_alives_and_locks_share_a_connection(self):
         member, = self.enterContext(EtcdCluster(1)).start().members
-        request(member.client_port, "POST", "/v3/lease/grant", '{"ID":7,"TTL":99}')
-        connection = self.enterContext(socket.create_connection(("127.0.0.1", member.client_port), DEADLINE_S))
+        request(member.http_port, "POST", "/v3/lease/grant", '{"ID":7,"TTL":99}')
+        connection = self.enterContext(socket.create_connection(("127.0.0.1", member.http_port), DEADLINE_S))
         for path, body in [("lease/keepalive", {"ID": 7}), ("lock/lock", {"name": "YQ==", "lease": 7})] * 10:
             connection.sendall(wire.http_request("POST", "/v3/" + path, body=json.dumps(body).encode()))
         connection.sendall(b"GET /version HTTP/1.0\r\n\r\n")

@@ -1,17 +1,19 @@
 #!/usr/bin/env python3
 """Differential test: sends the same random requests to etcd and graftd and compares the responses.
 
-Usage: pair.py ETCD_PORT GRAFTD_PORT [--steps N] [--seed N]
+Usage: PYTHONPATH=test python3 -m e2e.etcd.pair ETCD_PORT GRAFTD_PORT [--steps N] [--seed N]
 Prints each difference with the request that caused it, and exits with 1 if there is any. Both stores must
 be empty and have no other clients. Leases last an hour, so that none expires during a run.
 """
 
 import argparse
 import base64
-import http.client
 import json
 import random
 import sys
+
+from harness import Connection
+from harness.gateway import b64
 
 KEYS = ["a", "b", "c", "ca", "cb", "d"]
 VALUES = ["", "1", "2", "x", "yy"]
@@ -19,10 +21,6 @@ LEASES = [7101, 7102, 7103]
 REVISION_FILTERS = ("min_mod_revision", "max_mod_revision", "min_create_revision", "max_create_revision")
 # etcd 3.4 and graftd repeat an error's "message" in the field "error"; etcd 3.6 does not.
 NOT_COMPARED = ("cluster_id", "member_id", "raft_term", "error")
-
-
-def b64encode(text):
-    return base64.b64encode(text.encode()).decode()
 
 
 def b64decode(text):
@@ -33,11 +31,10 @@ class Server:
     """A connection to the JSON gateway of one store."""
 
     def __init__(self, port):
-        self.http = http.client.HTTPConnection("127.0.0.1", port, timeout=20)
+        self.http = Connection(port, timeout=20)
 
     def post(self, path, body):
-        self.http.request("POST", "/v3" + path, json.dumps(body))
-        return comparable(json.loads(self.http.getresponse().read()))
+        return comparable(self.http.request("POST", "/v3" + path, json.dumps(body)).json())
 
 
 def comparable(value):
@@ -60,7 +57,7 @@ class RequestGenerator:
         return self.random.random() < probability
 
     def key(self):
-        return b64encode(self.random.choice(KEYS))
+        return b64(self.random.choice(KEYS))
 
     def recent_revision(self):
         """Returns a revision near the current one, which may be compacted or in the future."""
@@ -69,7 +66,7 @@ class RequestGenerator:
     def key_range(self, open_end=True):
         body = {"key": self.key()}
         if self.with_probability(0.6):
-            ends = [self.key(), b64encode("z")] + [b64encode("\0")] * open_end
+            ends = [self.key(), b64("z")] + [b64("\0")] * open_end
             body["range_end"] = self.random.choice(ends)
         return body
 
@@ -91,7 +88,7 @@ class RequestGenerator:
         return body
 
     def put(self):
-        body = {"key": self.key(), "value": b64encode(self.random.choice(VALUES))}
+        body = {"key": self.key(), "value": b64(self.random.choice(VALUES))}
         if self.with_probability(0.2):
             body["lease"] = self.random.choice(LEASES)
         if self.with_probability(0.3):
@@ -120,7 +117,7 @@ class RequestGenerator:
         body = {**self.key_range(), "target": target,
                 "result": self.random.choice(["EQUAL", "GREATER", "LESS", "NOT_EQUAL"])}
         if target == "VALUE":
-            body["value"] = b64encode(self.random.choice(VALUES))
+            body["value"] = b64(self.random.choice(VALUES))
         elif target == "LEASE":
             body["lease"] = self.random.choice([0, *LEASES])
         elif target == "VERSION":

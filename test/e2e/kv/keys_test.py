@@ -151,7 +151,3 @@ class Keys(unittest.TestCase):
         self.assertEqual(client("put", "-if-revision", str(revision), "a", "3").returncode, 0)
         self.assertEqual(client("del", "-if-revision", str(revision), "a").returncode, 1)
         self.assertEqual(client("get", "a").stdout, b"3\n")
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -1,29 +1,18 @@
 """Tests ranges that exceed the client budget, and transactions that only read."""
 
-import base64
+import functools
 import json
-import socket
-import struct
 import unittest
 
-from harness import Cluster, wait_until
-
-DATA, HEADERS, SETTINGS, WINDOW_UPDATE = 0, 1, 4, 8
-END_STREAM, END_HEADERS = 1, 4
-
-
-def b64(data):
-    return base64.b64encode(data).decode()
-
+from harness import Cluster, gateway, wait_until
+from harness.gateway import b64
+from harness.grpc_client import GrpcConnection
 
 ALL = {"key": b64(b"k/"), "range_end": b64(b"k0")}
 ALL_IN_PROTOBUF = b"\x0a\x02k/\x12\x02k0"
 
 
-def call(node, method, **request):
-    response = node.request("POST", "/v3/" + method, json.dumps(request), timeout=30)
-    assert response.status == 200, response.body
-    return response.json()
+call = functools.partial(gateway.call, timeout=30)
 
 
 def load(node, count, value):
@@ -32,38 +21,14 @@ def load(node, count, value):
                                       for key in range(first, first + 100)])
 
 
-def frame(kind, flags, stream, payload):
-    return struct.pack(">IBI", len(payload) << 8 | kind, flags, stream) + payload
-
-
 def grpc_messages(node, method, request, after_first_data=lambda: None):
     """Makes one gRPC call with large flow control windows, and returns the messages of the response."""
-    fields = ((":method", "POST"), (":path", "/etcdserverpb.KV/" + method), ("content-type", "application/grpc"))
-    block = b"".join(bytes([0, len(name)]) + name.encode() + bytes([len(value)]) + value.encode()
-                     for name, value in fields)
-    data, flags = bytearray(), 0
-    with socket.create_connection(("127.0.0.1", node.http_port), timeout=30) as connection:
-        connection.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
-                           + frame(SETTINGS, 0, 0, struct.pack(">HI", 4, 1 << 30))
-                           + frame(WINDOW_UPDATE, 0, 0, struct.pack(">I", 1 << 30))
-                           + frame(HEADERS, END_HEADERS, 1, block)
-                           + frame(DATA, END_STREAM, 1, struct.pack(">BI", 0, len(request)) + request))
-        with connection.makefile("rb") as reader:
-            stream = 0
-            while stream == 0 or not flags & END_STREAM:
-                size_and_kind, flags, stream = struct.unpack(">IBI", reader.read(9))
-                payload = reader.read(size_and_kind >> 8)
-                if size_and_kind & 255 == DATA:
-                    if not data:
-                        after_first_data()
-                    data += payload
-    messages, position = [], 0
-    while position < len(data):
-        size, = struct.unpack_from(">I", data, position + 1)
-        messages.append(data[position + 5:position + 5 + size])
-        position += 5 + size
-    assert position == len(data), "the last message is incomplete"
-    return messages
+    with GrpcConnection(node.http_port, 30) as connection:
+        stream = connection.start("/etcdserverpb.KV/" + method, request)
+        while not stream.input and not stream.outcome:
+            connection.exchange()
+        after_first_data()
+        return list(connection.messages(stream))
 
 
 class LargeReads(unittest.TestCase):

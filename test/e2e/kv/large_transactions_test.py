@@ -1,26 +1,20 @@
 """Tests deletes, comparisons and leases of many keys, and large results of write transactions."""
 
-import base64
+import functools
 import json
 import re
 import threading
 import unittest
 
-from harness import Cluster, http_connection, wait_until
-
-
-def encode(text):
-    return base64.b64encode(text.encode()).decode()
+from harness import Cluster, gateway, wait_until
+from harness.gateway import b64
 
 
 def key_range(prefix):
-    return {"key": encode(prefix + "/"), "range_end": encode(prefix + "0")}
+    return {"key": b64(prefix + "/"), "range_end": b64(prefix + "0")}
 
 
-def call(node, path, **body):
-    response = node.request("POST", "/v3/" + path, json.dumps(body), timeout=30)
-    assert response.status == 200, response.body[:300]
-    return response.json()
+call = functools.partial(gateway.call, timeout=30)
 
 
 def count(node, prefix, **options):
@@ -45,11 +39,10 @@ class LargeTransactions(unittest.TestCase):
         keys = 30_000
         fill(self.leader, "a", keys)
         self.cluster.wait_caught_up()
-        start = int(call(self.leader, "kv/range", key=encode("x"))["header"]["revision"]) + 1
-        watch = http_connection(self.follower.http_port, 30, None)
+        start = int(call(self.leader, "kv/range", key=b64("x"))["header"]["revision"]) + 1
+        create = {"key": b"a", "range_end": b"c", "start_revision": start}
+        watch = gateway.send(self.follower, "watch", {"create_request": create}, timeout=30)
         self.addCleanup(watch.close)
-        watch.request("POST", "/v3/watch", json.dumps(
-            {"create_request": {"key": encode("a"), "range_end": encode("c"), "start_revision": start}}))
         stream = watch.getresponse()
         self.assertTrue(json.loads(stream.readline())["result"]["created"])
 
@@ -64,7 +57,7 @@ class LargeTransactions(unittest.TestCase):
         try:
             result = call(self.leader, "kv/txn",
                           compare=[{**key_range("a"), "target": "VERSION", "result": "EQUAL", "version": 1}],
-                          success=[{"request_put": {"key": encode("b")}},
+                          success=[{"request_put": {"key": b64("b")}},
                                    {"request_delete_range": key_range("a")}])
             events = json.loads(stream.readline())["result"]["events"]
         finally:
@@ -73,7 +66,7 @@ class LargeTransactions(unittest.TestCase):
         self.assertEqual(result["responses"][1]["response_delete_range"]["deleted"], str(keys))
         self.assertLessEqual(counts, {keys, 0})
         self.assertEqual([event["kv"]["key"] for event in events],
-                         [encode("b")] + [encode(f"a/{number:06}") for number in range(keys)])
+                         [b64("b")] + [b64(f"a/{number:06}") for number in range(keys)])
         self.assertEqual({event["kv"]["mod_revision"] for event in events}, {str(start)})
         self.cluster.wait_caught_up()
         self.assertEqual(len({node.status()["state_hash"] for node in self.cluster.nodes}), 1)
@@ -97,7 +90,7 @@ class LargeTransactions(unittest.TestCase):
         call(self.leader, "lease/grant", TTL=600, ID=7)
         for part in range(82):
             call(self.leader, "kv/txn", success=[
-                {"request_put": {"key": encode(f"a/{part}-{i}"), "lease": 7}} for i in range(128)])
+                {"request_put": {"key": b64(f"a/{part}-{i}"), "lease": 7}} for i in range(128)])
         self.assertEqual(count(self.follower, "a"), 82 * 128)
         call(self.follower, "lease/revoke", ID=7)
         self.assertEqual(count(self.follower, "a"), 0)
@@ -105,15 +98,15 @@ class LargeTransactions(unittest.TestCase):
     def test_a_follower_returns_all_previous_values_of_a_delete(self):
         values = [chr(ord("a") + number) * 500_000 for number in range(20)]
         for number, value in enumerate(values):
-            call(self.leader, "kv/put", key=encode(f"a/{number:02}"), value=encode(value))
+            call(self.leader, "kv/put", key=b64(f"a/{number:02}"), value=b64(value))
         result = call(self.follower, "kv/deleterange", **key_range("a"), prev_kv=True)
-        self.assertTrue([kv["value"] for kv in result["prev_kvs"]] == [encode(value) for value in values])
+        self.assertTrue([kv["value"] for kv in result["prev_kvs"]] == [b64(value) for value in values])
 
     def test_expensive_reads_in_a_write_transaction_do_not_delay_other_writes(self):
         fill(self.leader, "a", 30_000)
-        revision = call(self.leader, "kv/put", key=encode("x"))["header"]["revision"]
+        revision = call(self.leader, "kv/put", key=b64("x"))["header"]["revision"]
         read = {"request_range": {**key_range("a"), "revision": revision, "count_only": True}}
-        body = {"success": [{"request_put": {"key": encode("started")}},
+        body = {"success": [{"request_put": {"key": b64("started")}},
                             *[{"request_txn": {"success": [read] * 100}}] * 4]}
         terms = [node.status()["term"] for node in self.cluster.nodes]
         responses = []
@@ -121,14 +114,10 @@ class LargeTransactions(unittest.TestCase):
             self.leader.request("POST", "/v3/kv/txn", json.dumps(body), timeout=30)))
         sender.start()
         wait_until("the transaction's write",
-                   lambda: "kvs" in call(self.follower, "kv/range", key=encode("started")))
+                   lambda: "kvs" in call(self.follower, "kv/range", key=b64("started")))
         self.assertEqual(self.leader.request("PUT", "/v1/kv/b", "1", timeout=1).status, 200)
         sender.join()
         self.assertEqual(responses[0].status, 200, responses[0].body[:300])
         last = responses[0].json()["responses"][-1]["response_txn"]["responses"][-1]
         self.assertEqual(last["response_range"]["count"], "30000")
         self.assertEqual([node.status()["term"] for node in self.cluster.nodes], terms)
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -1,32 +1,16 @@
 """Tests keep-alives in large numbers, large leases, and reads on followers."""
 
 import asyncio
-import base64
 import json
-import os
-import sys
 import time
 import unittest
 
-from harness import REPOSITORY, Cluster, chaos
-
-sys.path.append(os.path.join(REPOSITORY, "test", "hostile"))
-import wire  # noqa: E402
-from wire import field, grpc_message  # noqa: E402
+from harness import Cluster, chaos, wire
+from harness.gateway import b64, call
+from harness.grpc_client import Http2Connection
+from harness.wire import field, grpc_message
 
 ID, TTL = 2, 3  # The field numbers of LeaseKeepAliveResponse.
-
-
-def b64(text):
-    return base64.b64encode(text.encode()).decode()
-
-
-def call(node, path, token=None, **request):
-    """Calls a method of the JSON gateway, which must succeed, and returns its response."""
-    headers = {"Authorization": token} if token else None
-    response = node.request("POST", "/v3/" + path, json.dumps(request), headers=headers)
-    assert response.status == 200, response.body
-    return response.json()
 
 
 def attach(node, lease, keys, token=None):
@@ -46,7 +30,7 @@ def gateway_keep_alives(node, leases, token=None):
 def run_on_connection(node, work):
     """Runs the coroutine function `work` with a new gRPC connection, and returns its result."""
     async def run():
-        connection = wire.Http2Connection(None)
+        connection = Http2Connection(None)
         try:
             await connection.open(node.http_port, None)
             await connection.start()

@@ -9,7 +9,9 @@ import tempfile
 import time
 import unittest
 
-from harness import Cluster, chaos, clean_environment, graftd, serial, wait_until
+import pytest
+
+from harness import Cluster, chaos, clean_environment, graftd, wait_until
 
 TTL_S = 4
 FENCE_WRITER_SCRIPT = 'while :; do echo "$GRAFTD_FENCE" >> "$0"; sleep 0.02; done'
@@ -119,7 +121,7 @@ class Elections(unittest.TestCase):
                        len(read_fences(self.file.path)) > before + 10)
             self.check_fence_order()
 
-    @serial
+    @pytest.mark.serial
     def test_L1_a_paused_or_killed_winner_is_replaced_in_time(self):
         for signal_number in (signal.SIGSTOP, signal.SIGKILL):
             winner = wait_until("a running winner", self.winner)
@@ -130,7 +132,7 @@ class Elections(unittest.TestCase):
             winner.process.send_signal(signal.SIGCONT)
             self.check_fence_order()
 
-    @serial
+    @pytest.mark.serial
     def test_L1_no_winner_runs_without_a_quorum(self):
         """The program is stopped before its lease expires, and a winner runs again once a quorum is back."""
         stopped = self.cluster.nodes[:2]
@@ -204,7 +206,3 @@ class Locks(unittest.TestCase):
             self.assertEqual(client("lease", "revoke", lease).returncode, 0)
             self.assertEqual(client("ls").stdout, b"c\n")
             self.assertEqual(client("lease", "renew", lease).returncode, 1)
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -1,13 +1,15 @@
 """Tests that expensive requests neither stop a cluster nor exhaust its memory or its queues."""
 
-import base64
 import json
 import socket
 import threading
 import time
 import unittest
 
-from harness import Cluster, is_sanitized, serial, wait_until
+import pytest
+
+from harness import Cluster, is_sanitized, wait_until
+from harness.gateway import b64
 
 SINGLE_THREAD = ["-http-threads", "0"]  # Requests are then parsed on the Raft thread.
 MIB = 1 << 20
@@ -33,10 +35,6 @@ def cpu_seconds(node):
         return int(stat.read().split()[0]) / 1e9
 
 
-def b64(data):
-    return base64.b64encode(data).decode()
-
-
 class ExpensiveRequests(unittest.TestCase):
     def test_bodies_with_many_json_values_are_rejected_cheaply(self):
         bodies = [("/v3/watch", b"{}" * MIB),
@@ -60,7 +58,7 @@ class ExpensiveRequests(unittest.TestCase):
             read = node.request("POST", "/v3/kv/range", '{"key":"YQ=="}')
             self.assertEqual(read.json()["kvs"][0]["value"], value)
 
-    @serial
+    @pytest.mark.serial
     def test_unread_large_reads_stay_within_the_budget_and_cause_no_election(self):
         if is_sanitized():
             self.skipTest("a sanitizer multiplies the latency and the resident memory that this test bounds")
@@ -89,7 +87,7 @@ class ExpensiveRequests(unittest.TestCase):
                 self.assertEqual(node.status()["term"], term)
                 self.assertLess(node.memory_bytes("VmHWM") - before[node], 400 * MIB)
 
-    @serial
+    @pytest.mark.serial
     def test_large_writes_at_every_member_do_not_make_a_small_write_busy(self):
         with Cluster(3, flags=timing_flags()) as cluster:
             leader = cluster.start().wait_leader()

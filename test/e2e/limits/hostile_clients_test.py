@@ -14,7 +14,9 @@ import time
 import unittest
 from concurrent import futures
 
-from harness import (REPOSITORY, Cluster, Node, Vizor, graftd, request, serial, wait_until)
+import pytest
+
+from harness import REPOSITORY, Cluster, FileLimitedNode, Vizor, graftd, request, wait_until
 
 LIVEZ_REQUEST = b"GET /livez HTTP/1.1\r\nHost: a\r\n\r\n"
 
@@ -35,13 +37,6 @@ def open_connections(port, count, payload):
                 connection.sendall(payload)
         list(pool.map(connect, range(count)))
         yield
-
-
-class FileLimitedNode(Node):
-    """A node whose file descriptor limit is only enough for about 150 clients."""
-
-    def command(self, *extra):
-        return ["prlimit", "--nofile=300:300", *super().command(*extra)]
 
 
 class ConnectionFloods(unittest.TestCase):
@@ -66,7 +61,7 @@ class ConnectionFloods(unittest.TestCase):
             node = cluster.start().nodes[0]
             for port, path, count, content_length, log in (
                     (node.http_port, "/key", 16, 8 << 20, node.stderr),
-                    (vizor.port, "/log", 8, 64 << 20, pathlib.Path(vizor.stderr_path).read_text)):
+                    (vizor.port, "/log", 8, 64 << 20, pathlib.Path(vizor.log_path()).read_text)):
                 # The server closes a stalled connection after a few seconds. On a slow machine the first
                 # ones are closed before the last one is open, so retry.
                 for _ in range(5):
@@ -89,7 +84,7 @@ class ConnectionFloods(unittest.TestCase):
 
 
 class GzipBombs(unittest.TestCase):
-    @serial
+    @pytest.mark.serial
     def test_a_gzip_bomb_or_a_large_body_does_not_delay_other_requests(self):
         directory = tempfile.mkdtemp(prefix="graftd-e2e-")
         self.addCleanup(shutil.rmtree, directory)
@@ -175,7 +170,3 @@ class ContainerImage(unittest.TestCase):
             self.assertEqual(os.stat(node.directory).st_uid, 10001)
             wait_until("events on stdout, where log-pilot and vizor read them",
                        lambda: os.path.getsize(node.log_path("out")) > 0)
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -1,40 +1,34 @@
 """Tests that a node's memory follows the size of its data, and that backups outlast compactions."""
 
-import base64
+import functools
 import json
 import os
 import pathlib
 import re
 import unittest
 
-from harness import Cluster, http_connection, is_sanitized, run_graftd, wait_until
+from harness import Cluster, gateway, http_connection, is_sanitized, run_graftd, wait_until
+from harness.gateway import b64
 
 MIB = 1 << 20
 
 
-def encode(data):
-    return base64.b64encode(data).decode()
-
-
-def call(node, path, body):
-    response = node.request("POST", "/v3/kv/" + path, json.dumps(body), timeout=30)
-    assert response.status == 200, response.body
-    return response.json()
+call = functools.partial(gateway.call, timeout=30)
 
 
 def key_of(number):
-    return encode(b"/registry/objects/%08d" % number)
+    return b64(b"/registry/objects/%08d" % number)
 
 
 def run_in_batches(node, operations):
     """Runs the operations in transactions of 50, and returns the last revision."""
     for start in range(0, len(operations), 50):
-        result = call(node, "txn", {"success": operations[start:start + 50]})
+        result = call(node, "kv/txn", success=operations[start:start + 50])
     return int(result["header"]["revision"])
 
 
 def put_all(node, count, value):
-    encoded = encode(value)
+    encoded = b64(value)
     return run_in_batches(node, [{"request_put": {"key": key_of(i), "value": encoded}} for i in range(count)])
 
 
@@ -57,7 +51,7 @@ class ReturnedMemory(unittest.TestCase):
             revision = run_in_batches(node, [{"request_delete_range": {"key": key_of(i + 1),
                                                                        "range_end": key_of(i + 4)}}
                                              for i in range(0, count, 4)])
-            call(node, "compaction", {"revision": revision})
+            call(node, "kv/compaction", revision=revision)
 
             def is_returned():
                 heap = heap_bytes(node)
@@ -65,21 +59,21 @@ class ReturnedMemory(unittest.TestCase):
                 return is_freed and node.memory_bytes("RssAnon") < heap["allocated"] + 20 * MIB
 
             wait_until("the memory to be returned", is_returned, deadline_s=30, interval_s=0.1)
-            survivors = call(node, "range", {"key": key_of(0), "range_end": key_of(400)})["kvs"]
+            survivors = call(node, "kv/range", key=key_of(0), range_end=key_of(400))["kvs"]
             self.assertEqual([(kv["key"], kv["value"]) for kv in survivors],
-                             [(key_of(i), encode(b"x" * value_bytes)) for i in range(0, 400, 4)])
+                             [(key_of(i), b64(b"x" * value_bytes)) for i in range(0, 400, 4)])
 
     def test_address_space_is_returned_if_a_resource_limit_counts_it(self):
         if is_sanitized():
             self.skipTest("sanitizers have their own allocator")
         with Cluster(size=1) as cluster:
             node, = cluster.nodes
-            node.command = lambda *extra, plain=node.command: ["prlimit", f"--data={512 * MIB}", *plain(*extra)]
+            node.wrapper = ["prlimit", f"--data={512 * MIB}"]
             cluster.start()
             put_all(node, 80_000, b"x" * 500)
             full = node.memory_bytes("VmData")
             revision = run_in_batches(node, [{"request_delete_range": {"key": key_of(0), "range_end": key_of(80_000)}}])
-            call(node, "compaction", {"revision": revision})
+            call(node, "kv/compaction", revision=revision)
             wait_until("less address space", lambda: node.memory_bytes("VmData") < full - 20 * MIB, 30, 0.1)
 
     def test_a_compaction_at_the_revision_of_a_delete_frees_the_deleted_values(self):
@@ -90,8 +84,8 @@ class ReturnedMemory(unittest.TestCase):
             cluster.start()
             node = cluster.nodes[0]
             put_all(node, count, b"x" * value_bytes)
-            deleted = call(node, "deleterange", {"key": key_of(0), "range_end": key_of(count)})
-            call(node, "compaction", {"revision": deleted["header"]["revision"]})
+            deleted = call(node, "kv/deleterange", key=key_of(0), range_end=key_of(count))
+            call(node, "kv/compaction", revision=deleted["header"]["revision"])
 
             wait_until("the values to be freed", lambda: heap_bytes(node)["allocated"] < count * value_bytes,
                        deadline_s=30, interval_s=0.1)
@@ -111,7 +105,7 @@ class LongBackup(unittest.TestCase):
                 return status and not status["recovering"] and status["snapshot_index"] == status["commit_index"]
 
             # Half of the backup is keys as of the compacted revision, and half is later history.
-            call(node, "compaction", {"revision": put_all(node, count, b"x" * value_bytes)})
+            call(node, "kv/compaction", revision=put_all(node, count, b"x" * value_bytes))
             put_all(node, count, b"y" * value_bytes)
             wait_until("a snapshot of all writes", is_settled, deadline_s=30)
             node.terminate()  # A new process has no freed memory that the backup could reuse unnoticed.
@@ -142,7 +136,7 @@ class LongBackup(unittest.TestCase):
             response = connection.getresponse()
             backup = response.read(1 << 10)
 
-            call(node, "compaction", {"revision": put_all(node, count, b"new")})
+            call(node, "kv/compaction", revision=put_all(node, count, b"new"))
             backup += response.read()
 
             self.assertEqual(backup.count(value), count)

@@ -1,28 +1,20 @@
 """Tests the storage quota, the NOSPACE alarm and automatic compaction on real processes."""
 
-import base64
 import json
 import resource
 import subprocess
 import unittest
 
 from harness import Cluster, clean_environment, is_sanitized, run_graftd, wait_until
+from harness.gateway import b64, post
 
 MIB = 1 << 20
 VALUE = b"v" * 100_000
 NOSPACE = (429, 8, "etcdserver: mvcc: database space exceeded")
 
 
-def encode(data):
-    return base64.b64encode(data if isinstance(data, bytes) else data.encode()).decode()
-
-
-def call(node, path, **body):
-    return node.request("POST", "/v3/" + path, json.dumps(body))
-
-
 def put(node, key, value=VALUE):
-    return call(node, "kv/put", key=encode(key), value=encode(value))
+    return post(node, "kv/put", key=b64(key), value=b64(value))
 
 
 def error_of(response):
@@ -30,7 +22,7 @@ def error_of(response):
 
 
 def alarms(node):
-    return call(node, "maintenance/alarm", action="GET").json().get("alarms", [])
+    return post(node, "maintenance/alarm", action="GET").json().get("alarms", [])
 
 
 def fill(node):
@@ -53,17 +45,17 @@ class Quota(unittest.TestCase):
             cluster.start()
             leader = cluster.wait_leader()
             node = next(node for node in cluster.nodes if node is not leader)
-            lease = call(node, "lease/grant", TTL=60).json()["ID"]
+            lease = post(node, "lease/grant", TTL=60).json()["ID"]
             count, rejection = fill(node)
             self.assertEqual((count, error_of(rejection)), (20, NOSPACE))
-            self.assertEqual(error_of(call(node, "lease/grant", TTL=60)), NOSPACE)
+            self.assertEqual(error_of(post(node, "lease/grant", TTL=60)), NOSPACE)
             native = node.request("PUT", "/v1/kv/small", b"x")
             self.assertEqual((native.status, native.error_code), (507, "quota_exceeded"))
 
             for member in cluster.nodes:
                 alarm, = alarms(member)
                 self.assertEqual(alarm["alarm"], "NOSPACE")
-                status = call(member, "maintenance/status").json()
+                status = post(member, "maintenance/status").json()
                 self.assertEqual(status["errors"], [f"memberID:{alarm['memberID']} alarm:NOSPACE "])
                 self.assertEqual(int(status["dbSizeQuota"]), 2 * MIB)
                 self.assertEqual(status["dbSizeInUse"], status["dbSize"])
@@ -77,10 +69,10 @@ class Quota(unittest.TestCase):
             for message in ("store has reached 80% of its quota", "NOSPACE alarm raised"):
                 wait_until(message, lambda text=message: text in node.stderr())
 
-            self.assertEqual(call(node, "kv/range", key=encode("fill/000")).status, 200)
-            self.assertEqual(call(node, "lease/keepalive", ID=lease).json()["result"]["TTL"], "60")
-            self.assertEqual(call(node, "lease/revoke", ID=lease).status, 200)
-            deleted = call(node, "kv/deleterange", key=encode("fill/000"), range_end=encode("fill/005"), prev_kv=True)
+            self.assertEqual(post(node, "kv/range", key=b64("fill/000")).status, 200)
+            self.assertEqual(post(node, "lease/keepalive", ID=lease).json()["result"]["TTL"], "60")
+            self.assertEqual(post(node, "lease/revoke", ID=lease).status, 200)
+            deleted = post(node, "kv/deleterange", key=b64("fill/000"), range_end=b64("fill/005"), prev_kv=True)
             self.assertEqual(len(deleted.json()["prev_kvs"]), 5)
             self.assertEqual(alarms(node), [])
             self.assertLess(node.status()["used_bytes"], 0.9 * 2 * MIB)
@@ -100,13 +92,13 @@ class Quota(unittest.TestCase):
         with Cluster(1) as cluster:
             node = cluster.start().nodes[0]
             alarm = {"memberID": "123", "alarm": "NOSPACE"}
-            self.assertEqual(call(node, "maintenance/alarm", action="ACTIVATE", **alarm).json()["alarms"], [alarm])
+            self.assertEqual(post(node, "maintenance/alarm", action="ACTIVATE", **alarm).json()["alarms"], [alarm])
             self.assertEqual(error_of(put(node, "key")), NOSPACE)
             node.kill()
             node.start()
             cluster.wait_leader()
             self.assertEqual(alarms(node), [alarm])
-            self.assertEqual(call(node, "maintenance/alarm", action="DEACTIVATE", **alarm).json()["alarms"], [alarm])
+            self.assertEqual(post(node, "maintenance/alarm", action="DEACTIVATE", **alarm).json()["alarms"], [alarm])
             self.assertEqual(put(node, "key").status, 200)
 
     def test_the_smallest_quota_follows_joins_restarts_and_removals(self):

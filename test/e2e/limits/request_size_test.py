@@ -1,11 +1,12 @@
 """Tests that a node accepts the requests that etcd accepts by default, and that it slows writes down under load."""
 
-import base64
 import concurrent.futures
-import json
 import unittest
 
-from harness import Cluster, serial
+import pytest
+
+from harness import Cluster
+from harness.gateway import b64, post
 
 MEBIBYTE = 1 << 20
 LIMIT = 3 << 19
@@ -13,16 +14,8 @@ TOO_LARGE = b"etcdserver: request is too large"
 TOO_MANY = b"etcdserver: too many operations in txn request"
 
 
-def encode(data):
-    return base64.b64encode(data).decode()
-
-
-def call(node, path, body):
-    return node.request("POST", "/v3/kv/" + path, (body if isinstance(body, str) else json.dumps(body)).encode())
-
-
 def put(node, key, value):
-    return call(node, "put", {"key": encode(key), "value": encode(value)})
+    return post(node, "kv/put", key=b64(key), value=b64(value))
 
 
 def follower_of(cluster):
@@ -37,15 +30,15 @@ class RequestSizeTest(unittest.TestCase):
             for key_bytes in (1, 70_000, LIMIT - 9):
                 key, value = b"k" * key_bytes, b"v" * (LIMIT - 8 - key_bytes)
                 self.assertEqual(put(node, key, value).status, 200)
-                self.assertEqual(call(node, "range", {"key": encode(key)}).json()["kvs"][0]["value"], encode(value))
+                self.assertEqual(post(node, "kv/range", key=b64(key)).json()["kvs"][0]["value"], b64(value))
                 self.assertIn(TOO_LARGE, put(node, key, value + b"12345678").body)
-            deleted = call(node, "deleterange", {"key": encode(key), "prev_kv": True}).json()
-            self.assertEqual(deleted["prev_kvs"][0]["key"], encode(key))
-            self.assertEqual(call(node, "range", {"key": encode(b"k" * (LIMIT + 400_000))}).status, 200)
+            deleted = post(node, "kv/deleterange", key=b64(key), prev_kv=True).json()
+            self.assertEqual(deleted["prev_kvs"][0]["key"], b64(key))
+            self.assertEqual(post(node, "kv/range", key=b64(b"k" * (LIMIT + 400_000))).status, 200)
             self.assertEqual(node.request("PUT", "/v1/kv/a", b"v" * (LIMIT - 1)).status, 200)
             self.assertIn(b"-request-bytes-max", node.request("PUT", "/v1/kv/a", b"v" * LIMIT).body)
 
-    @serial
+    @pytest.mark.serial
     def test_raising_the_flag_raises_the_limits_that_depend_on_it(self):
         with Cluster(3, ["-request-bytes-max", "10MiB"]) as cluster:
             node = follower_of(cluster)
@@ -57,15 +50,15 @@ class RequestSizeTest(unittest.TestCase):
             return '{"success":[{"request_txn":' * depth + "{}" + "}]}" * depth
 
         def wide(outer, inner):
-            return {"success": [{"request_txn": {"success": [{"request_put": {"key": encode(b"%d/%d" % (i, j))}}
+            return {"success": [{"request_txn": {"success": [{"request_put": {"key": b64(b"%d/%d" % (i, j))}}
                                                              for j in range(inner)]}} for i in range(outer)]}
 
         with Cluster(3) as cluster:
             node = follower_of(cluster)
-            self.assertEqual(call(node, "txn", chain(128)).status, 200)
-            self.assertIn(TOO_MANY, call(node, "txn", chain(129)).body)
-            self.assertEqual(call(node, "txn", wide(64, 64)).status, 200)
-            self.assertIn(TOO_MANY, call(node, "txn", wide(64, 65)).body)
+            self.assertEqual(node.request("POST", "/v3/kv/txn", chain(128)).status, 200)
+            self.assertIn(TOO_MANY, node.request("POST", "/v3/kv/txn", chain(129)).body)
+            self.assertEqual(post(node, "kv/txn", **wide(64, 64)).status, 200)
+            self.assertIn(TOO_MANY, post(node, "kv/txn", **wide(64, 65)).body)
 
 
 class BackpressureTest(unittest.TestCase):

@@ -2,16 +2,12 @@
 
 import asyncio
 import contextlib
-import os
 import socket
-import sys
 import unittest
 
-from harness import REPOSITORY, Cluster, http_connection, wait_until
-
-sys.path.append(os.path.join(REPOSITORY, "test", "hostile"))
-import wire  # noqa: E402
-from wire import field  # noqa: E402
+from harness import Cluster, http_connection, wait_until, wire
+from harness.grpc_client import Http2Connection
+from harness.wire import field
 
 # The field numbers of WatchCreateRequest and WatchResponse.
 KEY, RANGE_END, START_REVISION, PREV_KV, WANTS_FRAGMENTS = 1, 2, 3, 6, 8
@@ -28,7 +24,7 @@ class WatchStream:
 
     def __init__(self, node, token=None):
         self.loop = asyncio.new_event_loop()
-        self.connection = wire.Http2Connection(token)
+        self.connection = Http2Connection(token)
         tls = node.cluster.tls("anybody")
         if tls:
             tls.set_alpn_protocols(["h2"])

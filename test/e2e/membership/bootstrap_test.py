@@ -7,9 +7,8 @@ import threading
 import time
 import unittest
 
-from harness import Cluster, run_graftd, wait_until
-from identity_test import http_addresses
-from peer_frames import hello_frame
+from harness import Cluster, http_addresses, run_graftd, wait_until
+from harness.peer_frames import hello_frame
 
 
 def send_handshake(node, frame):
@@ -159,7 +158,7 @@ class WipedBootstrapNode(unittest.TestCase):
             self.wipe_bootstrap_node(cluster)
             bootstrap_node, *others = cluster.nodes
             joiner = spare.nodes[0]
-            joiner.id = "node3"
+            joiner.name = "node3"
             joiner.start("-join", http_addresses([bootstrap_node]))
             wait_until("the join",
                        lambda: len(bootstrap_node.request("GET", "/v1/members").json()["members"]) == 2)
@@ -287,7 +286,3 @@ class StaticBootstrap(unittest.TestCase):
             first.start()
             wait_until("ready", lambda: is_ready(first))
             self.assertEqual(first.put("a", "1").status, 200)
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -6,8 +6,7 @@ import re
 import shutil
 import unittest
 
-from dropin.etcd_cluster import EtcdCluster, real_etcd
-from harness import Ports, request, run_client, run_graftd, wait_until
+from harness import EtcdCluster, Ports, real_etcd, request, run_client, run_graftd, wait_until
 
 REMOVED = "the member has been permanently removed from the cluster"
 
@@ -37,7 +36,7 @@ class MembersTestCase(unittest.TestCase):
     def assert_exits(self, member, code, text):
         self.assertEqual(member.process.wait(20), code)
         self.assertIn(text, member.log())
-        os.truncate(member.log_path, 0)
+        os.truncate(member.log_path(), 0)
 
     def assert_rejected(self, member, text, *arguments):
         self.assertIn("etcdserver: " + text, member.etcdctl(*arguments).stderr)
@@ -116,9 +115,9 @@ class Forming(MembersTestCase):
             etcd.start().wait_ready("/health")
             member = cluster.new_member()
             self.assert_exits(member.start(), 1, "is an etcd server")
-            own, other = f"127.0.0.1:{member.client_port}", f"127.0.0.1:{etcd.client_port}"
+            own, other = f"127.0.0.1:{member.http_port}", f"127.0.0.1:{etcd.http_port}"
             for flags in (["-join", other], ["-peers", f"{own},{other}"]):
-                result = run_graftd("node", "-id", "n", "-haddr", own, "-raddr", f"127.0.0.1:{member.peer_port}",
+                result = run_graftd("node", "-id", "n", "-haddr", own, "-raddr", f"127.0.0.1:{member.raft_port}",
                                     *flags, member.directory)
                 self.assertEqual(result.returncode, 1)
                 self.assertRegex(result.stderr, b"is an etcd server.*first start graftd on the data directories")
@@ -169,7 +168,7 @@ class Forming(MembersTestCase):
 
             for member in cluster.members:
                 member.kill()
-            os.truncate(first.log_path, 0)
+            os.truncate(first.log_path(), 0)
             restore(first).start()
             wait_until("the hint", lambda: "--force-new-cluster" in first.log())
             first.kill()
@@ -260,14 +259,14 @@ class Changing(MembersTestCase):
             second.peer_url = f"http://127.0.0.1:{Ports.allocate()}"
             first.output("member", "update", member_id, f"--peer-urls={second.peer_url}")
             second.terminate()
-            second.client_port = Ports.allocate()
-            second.client_url = f"http://127.0.0.1:{second.client_port}"
+            second.http_port = Ports.allocate()
+            second.client_url = f"http://127.0.0.1:{second.http_port}"
             second.start().wait_ready().output("put", "k", "v")
             wait_until("the new client URL", lambda: entry_of(second, first)["clientURLs"] == [second.client_url])
             first.kill()
             for linearizable, status in ((False, 200), (True, 503)):
                 body = json.dumps({"linearizable": linearizable})
-                self.assertEqual(request(second.client_port, "POST", "/v3/cluster/member/list", body).status, status)
+                self.assertEqual(request(second.http_port, "POST", "/v3/cluster/member/list", body).status, status)
             second.kill()
             second.start("--force-new-cluster").wait_ready()
             self.assertEqual(id_of(second, second), member_id)

@@ -8,16 +8,11 @@ import signal
 import socket
 import unittest
 
-from harness import Cluster, Node, Ports, run_graftd, wait_until
-from peer_frames import hello_frame
+from harness import Cluster, Node, Ports, http_addresses, run_graftd, wait_until
+from harness.peer_frames import hello_frame
 
 # For a longer run: GRAFTD_RESTARTS=100 test/e2e/run.py identity
 RESTARTS = int(os.environ.get("GRAFTD_RESTARTS", "3"))
-
-
-def http_addresses(nodes):
-    """Returns the HTTP addresses of `nodes` in the format of -join and -peers."""
-    return ",".join(f"127.0.0.1:{node.http_port}" for node in nodes)
 
 
 def peer_address(node):
@@ -461,7 +456,3 @@ class Bootstrap(unittest.TestCase):
             for node in others:
                 self.assertEqual(node.process.wait(15), 0)
                 self.assertIn("has replaced that cluster with -force-new-cluster", node.stderr())
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -5,10 +5,9 @@ import shutil
 import threading
 import unittest
 
-from dropin.etcd_cluster import require_program
-from harness import is_sanitized, wait_until
-from migration.round_trip_test import require_client_certificates
-from migration.swap_cluster import ETCD, GRAFTD, SwapCluster, Writers, fingerprint
+from e2e.migration.writers import Writers
+from harness import ETCD, GRAFTD, SwapCluster, fingerprint, is_sanitized, require_program, wait_until
+from harness.certificates import require_client_certificates
 
 
 def errors(report, check):

@@ -13,9 +13,7 @@ import subprocess
 import threading
 import unittest
 
-from dropin.etcd_cluster import require_program
-from harness import DEADLINE_S, wait_until
-from migration.swap_cluster import ETCD, GRAFTD, SwapCluster
+from harness import DEADLINE_S, ETCD, GRAFTD, SwapCluster, require_program, wait_until
 
 STEPS = os.environ.get("GRAFTD_CRASH_STEPS", "")
 # strace ignores a name with a question mark if the architecture lacks that call.

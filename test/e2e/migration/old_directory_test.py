@@ -8,10 +8,9 @@ import signal
 import subprocess
 import unittest
 
-from dropin.etcd_cluster import real_etcd
-from harness import request, wait_until
-from migration.swap_cluster import ETCD, GRAFTD, SwapCluster
-from restart_calls import field, grpc
+from e2e.replication.restart_calls import grpc
+from harness import ETCD, GRAFTD, SwapCluster, real_etcd, request, wait_until
+from harness.wire import field
 
 FREQUENT_SNAPSHOTS = "--snapshot-count=5"
 
@@ -97,7 +96,7 @@ class Files(unittest.TestCase):
         # A put in the branch that is not taken grows only the WAL. JSON would be too slow for 64 MB.
         transaction = field(3, field(2, field(1, b"large") + field(2, bytes(8_100_000))))
         while len(list(self.wal.glob("*.wal"))) < 2:
-            asyncio.run(grpc(self.member.client_port, None, "/etcdserverpb.KV/Txn", transaction))
+            asyncio.run(grpc(self.member.http_port, None, "/etcdserverpb.KV/Txn", transaction))
         self.member.fill()
         self.contents = self.member.contents()
         self.cluster.stop(signal.SIGTERM)
@@ -155,7 +154,7 @@ class Files(unittest.TestCase):
         for place, flags in (("WAL", []), (".snap file", [FREQUENT_SNAPSHOTS])):
             with self.subTest(place):
                 self.member.start_as(ETCD, "--enable-v2", *flags).header()
-                created = request(self.member.client_port, "PUT", "/v2/keys/service/leader?value=primary")
+                created = request(self.member.http_port, "PUT", "/v2/keys/service/leader?value=primary")
                 self.assertEqual(created.status, 201)
                 self.member.fill()
                 self.contents = self.member.contents()

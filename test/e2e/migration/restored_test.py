@@ -2,9 +2,7 @@
 
 import unittest
 
-from dropin.etcd_cluster import real_etcdutl
-from harness import wait_until
-from migration.swap_cluster import ETCD, GRAFTD, SwapCluster, fingerprint
+from harness import ETCD, GRAFTD, SwapCluster, fingerprint, real_etcdutl, wait_until
 
 
 class Restored(unittest.TestCase):

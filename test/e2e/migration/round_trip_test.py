@@ -3,33 +3,16 @@
 import contextlib
 import itertools
 import json
-import os
 import signal
-import subprocess
 import threading
 import unittest
 
-from dropin.etcd_cluster import require_program
-from harness import run_graftd, tls_context, wait_until
-from migration.swap_cluster import ETCD, GRAFTD, PERMISSION_DENIED, Client, Rejected, SwapCluster, Writers
+from e2e.migration.writers import Writers
+from harness import ETCD, GRAFTD, SwapCluster, run_graftd, wait_until
+from harness.certificates import require_client_certificates
+from harness.gateway import PERMISSION_DENIED, Client, Rejected
 
 WRITER = "writer", "writer's password"
-
-
-def require_client_certificates(cluster):
-    """Configures mutual TLS for clients and peers."""
-    def issue(name, subject, *extra):
-        subprocess.run([require_program("openssl"), "req", "-x509", "-config", os.devnull, "-nodes", "-newkey", "ec",
-                        "-pkeyopt", "ec_paramgen_curve:P-256", "-keyout", name + ".key", "-out", name + ".crt",
-                        "-subj", subject, *extra], cwd=cluster.directory, check=True, capture_output=True)
-    signed = "-CA", "ca.crt", "-CAkey", "ca.key"
-    issue("ca", "/CN=ca", "-addext", "basicConstraints=critical,CA:TRUE", "-addext", "keyUsage=keyCertSign")
-    issue("member", "/CN=member", "-addext", "subjectAltName=IP:127.0.0.1", *signed)
-    issue("tls", "/O=clients", *signed)  # etcd's gateway rejects a certificate with a common name.
-    for side in ("--", "--peer-"):
-        cluster.flags += [side + flag for flag in ("cert-file=member.crt", "key-file=member.key",
-                                                   "trusted-ca-file=ca.crt", "client-cert-auth")]
-    cluster.tls = tls_context(cluster.directory)
 
 
 class Watcher:

@@ -8,8 +8,8 @@ import signal
 import subprocess
 import unittest
 
-from harness import Cluster, Ports, Vizor, run_graftd, wait_until
-from migration.swap_cluster import ETCD, GRAFTD, SwapCluster, Writers, fingerprint
+from e2e.migration.writers import Writers
+from harness import ETCD, GRAFTD, Cluster, Ports, SwapCluster, Vizor, fingerprint, run_graftd, wait_until
 
 
 class ThreeMembers(unittest.TestCase):

@@ -3,8 +3,8 @@
 import signal
 import unittest
 
-from harness import request
-from migration.swap_cluster import ETCD, GRAFTD, PERMISSION_DENIED, Client, Rejected, SwapCluster
+from harness import ETCD, GRAFTD, SwapCluster, request
+from harness.gateway import PERMISSION_DENIED, Client, Rejected
 
 NO_PERIODIC_COMMIT = "--backend-batch-interval=1h"
 RESERVED_LEASE = 0x9e3779b97f4a7c15 - 2**64  # kv::lease_granted_in_txn
@@ -82,7 +82,7 @@ class Replay(TailTest):
         self.assertEqual(self.cluster.run(GRAFTD).contents()["leases"], contents["leases"])
 
         member.put(b"attached", lease=RESERVED_LEASE)
-        self.assertEqual(request(member.client_port, "PUT", "/v1/kv/own?ttl=1h", "value").status, 200)
+        self.assertEqual(request(member.http_port, "PUT", "/v1/kv/own?ttl=1h", "value").status, 200)
         self.assertEqual(len(member.call("lease/timetolive", ID=RESERVED_LEASE, keys=True)["keys"]), 2)
         self.assertEqual(member.call("lease/timetolive", ID=0)["TTL"], "-1")
         member.enable_auth()

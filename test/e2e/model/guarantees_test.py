@@ -1,6 +1,5 @@
 """Guarantees of the etcd API about revisions, watches, leases, leaders and restores."""
 
-import base64
 import http.client
 import json
 import os
@@ -12,17 +11,12 @@ import threading
 import time
 import unittest
 
-from harness import Cluster, Node, chaos, graftd, request, run_graftd, serial, wait_until
+import pytest
+
+from harness import Cluster, Node, chaos, gateway, graftd, request, run_graftd, wait_until
+from harness.gateway import b64, reply
 
 REQUIRE_LEADER = {"Grpc-Metadata-hasleader": "true"}
-
-
-def b64(text):
-    return base64.b64encode(text.encode()).decode()
-
-
-def call(node, path, headers=None, **body):
-    return node.request("POST", "/v3/" + path, json.dumps(body), headers=headers).json()
 
 
 def revision_of(response):
@@ -30,15 +24,15 @@ def revision_of(response):
 
 
 def put(node, key, value="v", **options):
-    return revision_of(call(node, "kv/put", key=b64(key), value=b64(value), **options))
+    return revision_of(reply(node, "kv/put", key=b64(key), value=b64(value), **options))
 
 
 def get(node, key, **options):
-    return call(node, "kv/range", key=b64(key), **options)
+    return reply(node, "kv/range", key=b64(key), **options)
 
 
 def member_id(node):
-    return call(node, "maintenance/status")["header"]["member_id"]
+    return reply(node, "maintenance/status")["header"]["member_id"]
 
 
 def followers_of(cluster):
@@ -51,8 +45,7 @@ class Stream:
 
     def __init__(self, test, node, path, *requests, headers=None):
         self.responses = queue.Queue()
-        connection = http.client.HTTPConnection("127.0.0.1", node.http_port)
-        connection.request("POST", "/v3/" + path, "".join(map(json.dumps, requests)), headers or {})
+        connection = gateway.send(node, path, *requests, headers=headers, timeout=None)
         test.addCleanup(connection.sock.close)
         threading.Thread(target=self.read, args=(connection,), daemon=True).start()
 
@@ -132,7 +125,7 @@ class Compaction(Guarantees):
         command = [graftd(), "client", "-endpoints", cluster.endpoints(), "get", "-prefix", ""]
         with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE) as client:
             client.stdout.read(1)  # The first page exceeds the pipe's capacity, so the client blocks.
-            call(node, "kv/compaction", revision=put(node, "b0", "newer"))
+            reply(node, "kv/compaction", revision=put(node, "b0", "newer"))
             _, errors = client.communicate(timeout=20)
         self.assertEqual(client.returncode, 1, errors)
 
@@ -142,7 +135,7 @@ class Compaction(Guarantees):
         written = []
         for _ in range(200):
             written.append(put(node, "busy"))
-            call(node, "kv/compaction", revision=put(node, "elsewhere"))
+            reply(node, "kv/compaction", revision=put(node, "elsewhere"))
         seen = []
         while len(seen) < len(written):
             seen += [int(event["kv"]["mod_revision"]) for event in busy.next()["events"]]
@@ -152,20 +145,20 @@ class Compaction(Guarantees):
 
     def test_lock_waiters_and_observers_survive_a_compaction(self):
         _, node = self.start(1)
-        leases = [call(node, "lease/grant", TTL=60)["ID"] for _ in range(3)]
-        held = call(node, "lock/lock", name=b64("job"), lease=leases[0])
-        leader = call(node, "election/campaign", name=b64("chief"), value=b64("0"), lease=leases[1])["leader"]
+        leases = [reply(node, "lease/grant", TTL=60)["ID"] for _ in range(3)]
+        held = reply(node, "lock/lock", name=b64("job"), lease=leases[0])
+        leader = reply(node, "election/campaign", name=b64("chief"), value=b64("0"), lease=leases[1])["leader"]
         observer = Stream(self, node, "election/observe", {"name": b64("chief")})
         observer.next()
         waiter = Stream(self, node, "lock/lock", {"name": b64("job"), "lease": leases[2]})
         wait_until("the waiter's key", lambda: get(node, "job/", range_end=b64("job0")).get("count") == "2")
         put(node, "elsewhere")
-        call(node, "kv/compaction", revision=put(node, "elsewhere"))
-        call(node, "lock/unlock", key=held["key"])
+        reply(node, "kv/compaction", revision=put(node, "elsewhere"))
+        reply(node, "lock/unlock", key=held["key"])
         self.assertIn("key", waiter.next())
         values = [b64(str(number)) for number in range(1, 20)]
         for value in values:
-            call(node, "election/proclaim", leader=leader, value=value)
+            reply(node, "election/proclaim", leader=leader, value=value)
         self.assertEqual([observer.next()["kv"]["value"] for _ in values], values)
 
 
@@ -176,8 +169,8 @@ class Leaders(Guarantees):
         leader_required, unrestricted = self.watch(follower, "a", REQUIRE_LEADER), self.watch(follower, "a")
         chaos(follower, "isolate").check_returncode()
         self.assertEqual(leader_required.next()["error"]["message"], "etcdserver: no leader")
-        self.assertEqual(call(follower, "kv/range", REQUIRE_LEADER, key=b64("a"), serializable=True)["message"],
-                         "etcdserver: no leader")
+        refusal = reply(follower, "kv/range", headers=REQUIRE_LEADER, key=b64("a"), serializable=True)
+        self.assertEqual(refusal["message"], "etcdserver: no leader")
         stream = Stream(self, follower, "watch", {"create_request": {"key": b64("a")}}, {"progress_request": {}},
                         {"cancel_request": {}})
         self.assertEqual([stream.next().get("created"), stream.next().get("canceled")], [True, True])
@@ -185,7 +178,7 @@ class Leaders(Guarantees):
         chaos(follower, "clear").check_returncode()
         self.assertIn("events", unrestricted.next())
 
-    @serial
+    @pytest.mark.serial
     def test_an_ordinary_election_ends_no_stream(self):
         cluster, _ = self.start(3)
         leader, follower = cluster.wait_leader(), followers_of(cluster)[0]
@@ -194,40 +187,40 @@ class Leaders(Guarantees):
         put(cluster.wait_leader(), "a")
         self.assertIn("events", leader_required.next())
 
-    @serial
+    @pytest.mark.serial
     def test_a_stream_that_is_reopened_during_an_election_is_accepted(self):
         cluster, _ = self.start(3, "-election-timeout", "2s")
         leader, (follower, other) = cluster.wait_leader(), followers_of(cluster)
         other.process.send_signal(signal.SIGSTOP)
         leader.kill()
-        wait_until("the loss of the leader", lambda: "no leader" in call(
-            follower, "kv/range", REQUIRE_LEADER, key=b64("a"), serializable=True).get("message", ""))
+        wait_until("the loss of the leader", lambda: "no leader" in reply(
+            follower, "kv/range", headers=REQUIRE_LEADER, key=b64("a"), serializable=True).get("message", ""))
         resume = threading.Timer(0.2, other.process.send_signal, [signal.SIGCONT])
         resume.start()
         self.addCleanup(resume.join)
         self.watch(follower, "a", REQUIRE_LEADER)
 
-    @serial
+    @pytest.mark.serial
     def test_an_unrenewed_lease_expires_while_leaders_change_and_a_renewed_one_does_not(self):
         cluster, node = self.start(3)
         begin = time.monotonic()
-        silent, renewed = (call(node, "lease/grant", TTL=3)["ID"] for _ in range(2))
+        silent, renewed = (reply(node, "lease/grant", TTL=3)["ID"] for _ in range(2))
         put(node, "silent", lease=silent)
         while "kvs" in get(node, "silent"):
             self.assertLess(time.monotonic() - begin, 15)
             time.sleep(0.7)
-            self.assertEqual(call(node, "lease/keepalive", ID=renewed)["result"].get("TTL"), "3")
-            call(cluster.wait_leader(), "maintenance/transfer-leadership",
-                 targetID=member_id(followers_of(cluster)[0]))
+            self.assertEqual(reply(node, "lease/keepalive", ID=renewed)["result"].get("TTL"), "3")
+            reply(cluster.wait_leader(), "maintenance/transfer-leadership",
+                  targetID=member_id(followers_of(cluster)[0]))
         self.assertGreater(time.monotonic() - begin, 3)
 
     def test_a_pause_of_the_leader_does_not_count_against_a_lease(self):
         _, node = self.start(1)
-        lease = call(node, "lease/grant", TTL=2)["ID"]
+        lease = reply(node, "lease/grant", TTL=2)["ID"]
         node.process.send_signal(signal.SIGSTOP)
         time.sleep(2.5)
         node.process.send_signal(signal.SIGCONT)
-        self.assertEqual(call(node, "lease/keepalive", ID=lease)["result"].get("TTL"), "2")
+        self.assertEqual(reply(node, "lease/keepalive", ID=lease)["result"].get("TTL"), "2")
 
 
 class Removal(Guarantees):
@@ -236,7 +229,7 @@ class Removal(Guarantees):
             with Cluster(3) as cluster:
                 follower = followers_of(cluster.start())[0]
                 removed = member_id(choose_removed(cluster, follower))
-                response = call(follower, "cluster/member/remove", ID=removed)
+                response = reply(follower, "cluster/member/remove", ID=removed)
                 self.assertEqual(len(response.get("members", [])), 2, response)
 
     def test_removing_the_leader_through_a_follower_succeeds(self):
@@ -280,7 +273,7 @@ class Restores(Guarantees):
                 node = self.restore(cluster, backup)
                 self.assertEqual(get(node, "a")["kvs"][0]["value"], b64("v"))
                 seen = self.check_revision_bump(node, seen)
-                leases.add(int(call(node, "lease/grant", TTL=60)["ID"]))
+                leases.add(int(reply(node, "lease/grant", TTL=60)["ID"]))
         self.assertEqual(len(leases), 4)
         self.assertLess(max(leases), 2**53)
 

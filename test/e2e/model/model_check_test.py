@@ -11,12 +11,12 @@ import re
 import shutil
 import signal
 import subprocess
-import tempfile
 import time
 import unittest
 
-from harness import (Cluster, Ports, chaos, clean_environment, request, serial, test_program,
-                     wait_until)
+import pytest
+
+from harness import ETCD, Cluster, Ports, SwapCluster, built_program, chaos, clean_environment, wait_until
 
 SECONDS = int(os.environ.get("GRAFTD_MODEL_CHECK_SECONDS", "10"))
 # With these flags, a node splits most ranges and deletes of the checker's few keys into several slices.
@@ -37,38 +37,6 @@ KNOWN_ETCD_BUGS = {
         "watch-progress-behind": "a requested progress notification is not ordered with events",
     },
 }
-
-
-class EtcdMember:
-    def __init__(self, program, directory, name):
-        self.program = program
-        self.name = name
-        self.directory = os.path.join(directory, name)
-        self.http_port = Ports.allocate(2)
-        self.peer_url = f"http://127.0.0.1:{self.http_port + 1}"
-        self.initial_cluster = ""
-        self.process = None
-
-    def start(self):
-        client_url = f"http://127.0.0.1:{self.http_port}"
-        self.process = subprocess.Popen(
-            [self.program, "--name", self.name, "--data-dir", self.directory,
-             "--listen-client-urls", client_url, "--advertise-client-urls", client_url,
-             "--listen-peer-urls", self.peer_url, "--initial-advertise-peer-urls", self.peer_url,
-             "--initial-cluster", self.initial_cluster,
-             "--heartbeat-interval", "50", "--election-timeout", "500"],
-            stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-
-    def kill(self):
-        self.process.kill()
-        self.process.wait(10)
-
-    def is_leader(self):
-        try:
-            status = request(self.http_port, "POST", "/v3/maintenance/status", "{}", 1.0).json()
-            return status["leader"] == status["header"]["member_id"]
-        except (OSError, ValueError, KeyError):
-            return False
 
 
 def wait_for_leader(members):
@@ -120,7 +88,7 @@ def describe(report):
     return "\n".join(lines)
 
 
-@serial
+@pytest.mark.serial
 class UnderFaults(unittest.TestCase):
     def run_checker(self, members, faults, flags, expected_counts, tolerated=()):
         """Runs the checker with `flags` while injecting `faults` and returns its report.
@@ -128,7 +96,7 @@ class UnderFaults(unittest.TestCase):
         Each item in `expected_counts` must have been checked. Rules in `tolerated` may fail.
         """
         endpoints = ",".join(f"127.0.0.1:{member.http_port}" for member in members)
-        command = [test_program("graftd_modelcheck"), "-endpoints", endpoints, "-timeout", "15s", "-o", "json",
+        command = [built_program("graftd_modelcheck"), "-endpoints", endpoints, "-timeout", "15s", "-o", "json",
                    *flags, "-duration", f"{SECONDS}s"]
         with subprocess.Popen(command, stdout=subprocess.PIPE, env=clean_environment()) as process:
             try:
@@ -175,13 +143,9 @@ class UnderFaults(unittest.TestCase):
         version = re.search(r"Version: (\S+)", subprocess.check_output([program, "--version"], text=True))[1]
         known = {rule: bug for prefix, bugs in KNOWN_ETCD_BUGS.items() if version.startswith(prefix)
                  for rule, bug in bugs.items()}
-        directory = tempfile.mkdtemp(prefix="graftd-e2e-")
-        self.addCleanup(shutil.rmtree, directory, ignore_errors=True)
-        members = [EtcdMember(program, directory, f"etcd{number}") for number in range(3)]
-        for member in members:
-            member.initial_cluster = ",".join(f"{one.name}={one.peer_url}" for one in members)
-            member.start()
-            self.addCleanup(member.kill)
+        cluster = self.enterContext(SwapCluster(3))
+        cluster.launch(ETCD)
+        members = cluster.members
         wait_for_leader(members)
         for rule, found in self.check(members, (restart, pause), known)["violations"].items():
             print(f"etcd {version} violated {rule} {found['count']} times (known: {known[rule]})")
@@ -191,7 +155,7 @@ class CommandLine(unittest.TestCase):
     def test_two_checks_share_a_store_over_tls_and_delete_only_their_own_keys(self):
         with Cluster(1, secure=True) as cluster:
             cluster.start().client("put", "other", "1").check_returncode()
-            command = [test_program("graftd_modelcheck"), "-endpoints", cluster.endpoints(), *cluster.credentials(),
+            command = [built_program("graftd_modelcheck"), "-endpoints", cluster.endpoints(), *cluster.credentials(),
                        "-duration", "3s"]
             runs = [subprocess.Popen(command, stdout=subprocess.PIPE, text=True, env=clean_environment())
                     for _ in range(2)]
@@ -203,7 +167,7 @@ class CommandLine(unittest.TestCase):
             self.assertEqual(cluster.client("ls").stdout, b"other\n")
 
     def test_an_unreachable_store_does_not_pass(self):
-        run = subprocess.run([test_program("graftd_modelcheck"), "-endpoints", f"127.0.0.1:{Ports.allocate()}",
+        run = subprocess.run([built_program("graftd_modelcheck"), "-endpoints", f"127.0.0.1:{Ports.allocate()}",
                               "-timeout", "100ms"], capture_output=True, env=clean_environment(), check=False)
         self.assertEqual(run.returncode, 3)
         self.assertIn(b"inconclusive: no endpoint accepted a write", run.stdout)

@@ -8,7 +8,9 @@ import tempfile
 import time
 import unittest
 
-from harness import Cluster, Ports, REPOSITORY, Vizor, request, run_client, serial, start_graftd, wait_until
+import pytest
+
+from harness import REPOSITORY, Cluster, Ports, Vizor, request, run_client, start_graftd, wait_until
 
 MONITORING = os.path.join(REPOSITORY, "container", "monitoring")
 MONITORING_DOC = os.path.join(REPOSITORY, "docs", "operations", "monitoring.md")
@@ -55,7 +57,7 @@ def histogram_median(text, name):
 class Metrics(unittest.TestCase):
     """Tests the /metrics endpoints of nodes, vizor and the archiver."""
 
-    @serial
+    @pytest.mark.serial
     def test_the_write_duration_histogram_matches_the_latency_that_clients_measure(self):
         with Cluster(3) as cluster:
             cluster.start()

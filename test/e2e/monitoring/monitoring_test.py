@@ -6,8 +6,9 @@ import re
 import socket
 import unittest
 
-from dropin.etcd_cluster import EtcdCluster
-from harness import DEADLINE_S, request, serial, wait_until
+import pytest
+
+from harness import DEADLINE_S, EtcdCluster, request, wait_until
 
 
 def total(member, name, **labels):
@@ -23,7 +24,7 @@ class Monitoring(unittest.TestCase):
         with EtcdCluster(1, ["--metrics=extensive"]) as cluster:
             member = cluster.start().members[0]
             member.output("put", "a", "x" * 1000)
-            request(member.client_port, "POST", "/v3/kv/put", '{"key":"Yg=="}')
+            request(member.http_port, "POST", "/v3/kv/put", '{"key":"Yg=="}')
             member.etcdctl("get", "a", "--rev=99")
             put = {"grpc_method": "Put", "grpc_service": "etcdserverpb.KV", "grpc_type": "unary"}
             self.assertEqual(total(member, "grpc_server_started_total", **put), 2)
@@ -54,7 +55,7 @@ class Monitoring(unittest.TestCase):
             wait_until("the compaction", lambda: total(member, "etcd_debugging_mvcc_db_compaction_keys_total") == 3)
             # Only work that needs several steps of the replica takes any time on its clock.
             puts = [{"request_put": {"key": f"{number:08}"}} for number in range(20_000)]
-            request(member.client_port, "POST", "/v3/kv/txn", json.dumps({"success": puts}), DEADLINE_S)
+            request(member.http_port, "POST", "/v3/kv/txn", json.dumps({"success": puts}), DEADLINE_S)
             wait_until("a slow apply", lambda: total(member, "etcd_server_slow_apply_total"))
 
     def test_alarms_fail_the_probes_unless_they_are_excluded(self):
@@ -62,7 +63,7 @@ class Monitoring(unittest.TestCase):
             member = cluster.start().members[0]
             for alarm, health, readiness in (("NOSPACE", "/health", 200), ("CORRUPT", "/health?exclude=NOSPACE", 503)):
                 self.assertEqual(member.probe(health).status, 200)
-                request(member.client_port, "POST", "/v3/maintenance/alarm",
+                request(member.http_port, "POST", "/v3/maintenance/alarm",
                         json.dumps({"action": "ACTIVATE", "alarm": alarm, "memberID": 1}))
                 self.assertEqual(member.probe(health).json(), {"health": "false", "reason": "ALARM " + alarm})
                 self.assertEqual(member.probe("/readyz").status, readiness)
@@ -80,13 +81,13 @@ class Monitoring(unittest.TestCase):
             member.delay_fsync(0)
             member.wait_ready("/health")
 
-    @serial
+    @pytest.mark.serial
     def test_a_flood_of_metrics_requests_causes_no_election(self):
         with EtcdCluster(2, ["--election-timeout=500", "--heartbeat-interval=50", "--metrics=extensive"]) as cluster, \
                 contextlib.ExitStack() as stack:
             leader = max(cluster.start().members, key=lambda one: total(one, "etcd_server_is_leader"))
             term = leader.json("get", "a")["header"]["raft_term"]
-            connections = [stack.enter_context(socket.create_connection(("127.0.0.1", leader.client_port), DEADLINE_S))
+            connections = [stack.enter_context(socket.create_connection(("127.0.0.1", leader.http_port), DEADLINE_S))
                            for _ in range(900)]
             for connection in connections:
                 connection.sendall(b"GET /metrics HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n" * 4)
@@ -107,7 +108,3 @@ class Monitoring(unittest.TestCase):
                 self.assertEqual(leader.probe(path).status, status, path)
             wait_until("no leader", lambda: total(leader, "etcd_server_has_leader") == 0)
             wait_until("failures", lambda: total(leader, "etcd_network_peer_sent_failures_total", To=peer) > failures)
-
-
-if __name__ == "__main__":
-    unittest.main()

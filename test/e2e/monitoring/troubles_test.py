@@ -3,7 +3,6 @@
 import collections
 import contextlib
 import functools
-import http.client
 import json
 import os
 import pathlib
@@ -12,16 +11,16 @@ import shutil
 import signal
 import socket
 import subprocess
-import threading
 import time
 import unittest
 
-import harness
-from dropin.etcd_cluster import EtcdCluster
-from harness import Cluster, SmallDisk, chaos, in_own_network, request, run_client, serial, wait_until
-from secure.grpc_limits_test import call, frame
+import pytest
 
-DETECTION_S = 30
+from e2e.monitoring.trouble_case import DETECTION_S, TroubleCase
+from harness import (Cluster, EtcdCluster, SmallDisk, chaos, http_connection, in_own_network, request, run_client,
+                     run_graftd, slow_disk, tls_context, wait_until)
+from harness.wire import PREFACE, call_frames, frame
+
 AGENT = {"User-Agent": "culprit/1.0"}
 CULPRIT = "127.0.0.1 (culprit/1.0)"
 
@@ -32,49 +31,12 @@ def drop_packets(ports, condition):
                    input=f"table inet t {{\nchain c {{\ntype filter hook input priority 0;\n{rules}}}\n}}\n")
 
 
-class TroubleCase(unittest.TestCase):
-    def start(self, cluster=None):
-        self.cluster = self.enterContext(cluster or Cluster(3))
-        self.leader = self.cluster.start().wait_leader()
-        self.follower = next((node for node in self.cluster.nodes if node is not self.leader), None)
-
-    def repeat(self, action, pause_s=0.05):
-        """Calls `action` on a thread until the test ends."""
-        stopped = threading.Event()
-
-        def run():
-            while not stopped.wait(pause_s):
-                with contextlib.suppress(OSError, http.client.HTTPException):
-                    action()
-        thread = threading.Thread(target=run)
-        thread.start()
-        self.addCleanup(thread.join)
-        self.addCleanup(stopped.set)
-
-    def findings(self):
-        entries = json.loads(self.cluster.client("status", "-o", "json", "-timeout", "3s").stdout)
-        return {finding["cause"]: finding for entry in entries for finding in entry["findings"]}
-
-    def expect(self, cause, node, *texts):
-        """Waits for a finding with `cause` about `node` that has all `texts`, and returns all findings of that time."""
-        seen = {}
-
-        def is_found():
-            seen.clear()
-            seen.update(self.findings())
-            finding = seen.get(cause)
-            return finding and node.id in finding["members"] and all(text in finding["explanation"] for text in texts)
-        with self.subTest(seen=seen):
-            wait_until(f"{cause} on {node}", is_found, DETECTION_S, 0.5)
-        return seen
-
-
 class Troubles(TroubleCase):
     def test_slow_requests_name_the_disk_even_on_a_follower(self):
         cluster = Cluster(3)
         delay = pathlib.Path(cluster.directory, "delay")
         for node in cluster.nodes:
-            node.environment = harness.slow_disk(cluster.directory, str(delay))
+            node.environment = slow_disk(cluster.directory, str(delay))
         self.start(cluster)
         delay.write_text("350", encoding="ascii")
         self.repeat(lambda: self.follower.request("PUT", "/v1/kv/app/slow", "secret-value", headers=AGENT))
@@ -137,7 +99,7 @@ class Troubles(TroubleCase):
         self.start()
         for _ in range(16):  # The grants share their commits, so the rate depends little on the latency.
             connection = self.enterContext(
-                contextlib.closing(harness.http_connection(self.follower.http_port, 8, None)))
+                contextlib.closing(http_connection(self.follower.http_port, 8, None)))
             self.repeat(lambda connection=connection: (connection.request("POST", "/v1/leases?ttl=1h", headers=AGENT),
                                                        connection.getresponse().read()), 0.02)
         self.expect("lease-pileup", self.follower, CULPRIT)
@@ -181,7 +143,7 @@ class FailingClients(TroubleCase):
 
     def test_every_api_counts_each_error_once_and_no_normal_outcome(self):
         member = self.enterContext(EtcdCluster(1)).start().members[0]
-        port = member.client_port
+        port = member.http_port
         for _ in range(4):
             member.output("put", "a", "1")
         member.output("compact", "4")
@@ -209,12 +171,12 @@ class FailingClients(TroubleCase):
                          r"1 +NotFound .*grpc-go.*KV/Put a: etcdserver: requested lease not found")
 
     def test_top_names_an_unknown_method_and_counts_all_watches_of_a_stream(self):
-        port = self.enterContext(EtcdCluster(1)).start().members[0].client_port
+        port = self.enterContext(EtcdCluster(1)).start().members[0].http_port
         connection = self.enterContext(socket.create_connection(("127.0.0.1", port)))
         watch = b"\0\0\0\0\x05\x0a\x03\x0a\x01w"
-        connection.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(4, 0, 0) +
-                           call(1, "/etcdserverpb.KV/Nope") +
-                           call(3, "/etcdserverpb.Watch/Watch") + frame(0, 0, 3, watch * 1200))
+        connection.sendall(PREFACE + frame(4, 0, 0) +
+                           call_frames(1, "/etcdserverpb.KV/Nope") +
+                           call_frames(3, "/etcdserverpb.Watch/Watch") + frame(0, 0, 3, watch * 1200))
 
         def top(table, field):
             return [row[field] for row in request(port, "GET", "/v1/top").json()[table]]
@@ -223,10 +185,10 @@ class FailingClients(TroubleCase):
 
     def test_lost_leases_and_calls_that_time_out_at_the_client_are_errors(self):
         member, other = self.enterContext(EtcdCluster(2)).start().members
-        wait_until("two voters", lambda: request(member.client_port, "GET", "/v1/members").body.count(b'"voter"') == 2)
+        wait_until("two voters", lambda: request(member.http_port, "GET", "/v1/members").body.count(b'"voter"') == 2)
 
         def codes():
-            return {error["code"] for error in request(member.client_port, "GET", "/v1/top").json()["errors"]}
+            return {error["code"] for error in request(member.http_port, "GET", "/v1/top").json()["errors"]}
         member.etcdctl("lease", "keep-alive", "--once", "7")
         self.assertIn("NotFound", codes())
         other.process.send_signal(signal.SIGSTOP)
@@ -239,9 +201,9 @@ class FailingClients(TroubleCase):
         self.cluster.client("user", "set", "admin", "admin").check_returncode()
         observer = self.cluster.client("token", "new", "nagios", "-role", "observe").stdout.decode().strip()
         foreign = os.path.join(self.cluster.directory, "foreign")
-        harness.run_graftd("cert", "new", foreign, "other", "-client", "apiserver").check_returncode()
+        run_graftd("cert", "new", foreign, "other", "-client", "apiserver").check_returncode()
         shutil.copy(self.cluster.certs("admin/ca.crt"), os.path.join(foreign, "apiserver"))
-        untrusted = harness.tls_context(os.path.join(foreign, "apiserver"))
+        untrusted = tls_context(os.path.join(foreign, "apiserver"))
         self.repeat(lambda: request(self.leader.http_port, "GET", "/v1/kv/a", tls=untrusted), 0.3)
         self.repeat(lambda: self.leader.request("PUT", "/v1/kv/inventory?lease=7", "x", headers=AGENT), 0.3)
         self.leader.request("GET", "/v1/kv/a?level=once")
@@ -256,7 +218,7 @@ class FailingClients(TroubleCase):
         self.assertNotRegex(as_observer("status", "-o", "json").stdout.decode(), "inventory|culprit|apiserver")
 
 
-@serial
+@pytest.mark.serial
 class Healthy(TroubleCase):
     def test_a_load_like_kubernetes_with_a_rolling_restart_has_no_finding(self):
         self.start()
@@ -265,7 +227,7 @@ class Healthy(TroubleCase):
                 {f"/registry/pods/default/{number}-{index}": "x" * 2000 for index in range(100)}))
 
         def watch(node):
-            with contextlib.closing(harness.http_connection(node.http_port, 8, None)) as connection:
+            with contextlib.closing(http_connection(node.http_port, 8, None)) as connection:
                 connection.request("GET", "/v1/watch?prefix=/registry/")
                 response, end = connection.getresponse(), time.monotonic() + 3
                 while time.monotonic() < end and response.read1():
@@ -324,7 +286,7 @@ class GeneralSignals(TroubleCase):
         self.start(cluster)
         limit = re.search(rb'items_max{queue="http_connections"} (\d+)', node.request("GET", "/metrics").body)
         for _ in range(int(limit[1]) * 9 // 10):
-            connection = self.enterContext(contextlib.closing(harness.http_connection(node.http_port, 8, None)))
+            connection = self.enterContext(contextlib.closing(http_connection(node.http_port, 8, None)))
             connection.request("GET", "/v1/kv/a", headers=AGENT)
         findings = self.expect("saturation", node, "near its limit on connections", CULPRIT)
         self.assertIn("raise the open file limit", findings["saturation"]["advice"])
@@ -358,9 +320,9 @@ class RequestLogs(unittest.TestCase):
             cluster.start()
             member.output("put", "app/a", "secret-value")
             member.output("get", "--prefix", "app/")
-            request(member.client_port, "POST", "/v3/kv/deleterange", '{"key":"YXBwL2E="}')
-            request(member.client_port, "GET", "/v1/kv/app/a")
-            request(member.client_port, "POST", "/v3/kv/txn", json.dumps({
+            request(member.http_port, "POST", "/v3/kv/deleterange", '{"key":"YXBwL2E="}')
+            request(member.http_port, "GET", "/v1/kv/app/a")
+            request(member.http_port, "POST", "/v3/kv/txn", json.dumps({
                 "compare": [{"key": "bG9jaw==", "target": "VERSION", "version": 0}],
                 "success": [{"request_range": {"key": "YXBwLw==", "range_end": "YXBwMA=="}}]}))
 
@@ -383,8 +345,8 @@ class RequestLogs(unittest.TestCase):
             member = cluster.start().members[0]
             started = time.monotonic()
             for number in range(300):
-                request(member.client_port, "GET", f"/v1/kv/{number}", headers=AGENT)
+                request(member.http_port, "GET", f"/v1/kv/{number}", headers=AGENT)
             periods = (time.monotonic() - started) // 4 + 2
             self.assertIn(len(re.findall("slow request.*culprit", member.log())), range(1, int(10 * periods) + 1))
-            wait_until("the number of suppressed lines", lambda: request(member.client_port, "GET", "/v1/kv/a") and
+            wait_until("the number of suppressed lines", lambda: request(member.http_port, "GET", "/v1/kv/a") and
                        '"suppressed":' in member.log(), interval_s=0.2)

@@ -13,9 +13,9 @@ import signal
 import subprocess
 import time
 
-import harness
-from harness import Cluster, Vizor, chaos, request, run_client, wait_until
-from troubles_test import TroubleCase, in_own_network
+from e2e.monitoring.trouble_case import TroubleCase
+from harness import (Cluster, Vizor, chaos, http_connection, in_own_network, is_sanitized, request, run_client,
+                     run_graftd, slow_disk, wait_until)
 
 FAILURES_MAX_S = 15  # A longer stretch of failures must not be shown as healthy.
 REPORT_AGE_S = 5  # A verdict may describe this long ago, including delays on a loaded machine.
@@ -196,8 +196,8 @@ class Experiments(TroubleCase):
 
     def test_the_outage_of_a_split_includes_the_election_timeout(self):
         self.watch(5, ["-election-timeout", "2s"])
-        harness.run_graftd("chaos", "split", f"{self.leader},{self.follower}",
-                           "-endpoints", self.cluster.endpoints()).check_returncode()
+        run_graftd("chaos", "split", f"{self.leader},{self.follower}",
+                   "-endpoints", self.cluster.endpoints()).check_returncode()
         self.assertNotEqual(self.leader.put("impatient", "write", timeout=0.2).status, 200)
         failover = wait_until("the failover", lambda: next((
             incident for incident in self.story()["incidents"]
@@ -220,7 +220,7 @@ class Experiments(TroubleCase):
         self.watch(5)
         cut_off, healthy = self.followers[:2]
         for command in (["split", cut_off.id], ["kill", cut_off.id]):
-            harness.run_graftd("chaos", *command, "-endpoints", self.cluster.endpoints()).check_returncode()
+            run_graftd("chaos", *command, "-endpoints", self.cluster.endpoints()).check_returncode()
         self.incident("process-stopped")
         wait_until("the restart", cut_off.start().status)
         self.check_write(healthy)
@@ -290,7 +290,7 @@ class Truth(TroubleCase):
             yield
 
     def use(self, node, method):
-        with contextlib.closing(harness.http_connection(node.http_port, 2, None)) as connection:
+        with contextlib.closing(http_connection(node.http_port, 2, None)) as connection:
             connection.source_address = (CLIENT_HOST, 0)
             connection.request(method, "/v1/kv/key?timeout=1s", "value" if method == "PUT" else None)
             if connection.getresponse().status == 200:
@@ -338,14 +338,14 @@ class Truth(TroubleCase):
     @in_own_network
     def test_random_faults(self):
         faketime = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")
-        if not faketime or harness.is_sanitized():
+        if not faketime or is_sanitized():
             self.skipTest("needs faketime, and a build without sanitizers")
         self.random = random.Random(os.environ.get("GRAFTD_SEED", "1"))
         self.seen, self.levels, self.claimed_since = set(), {}, {}
         cluster = Cluster(3)
         for node in cluster.nodes:
             pathlib.Path(node.log_path("clock")).write_text("+0", encoding="ascii")
-            node.environment = harness.slow_disk(cluster.directory, node.log_path("delay"))
+            node.environment = slow_disk(cluster.directory, node.log_path("delay"))
             node.environment |= {"LD_PRELOAD": f"{node.environment['LD_PRELOAD']}:{faketime[0]}",
                                  "FAKETIME_TIMESTAMP_FILE": node.log_path("clock"), "FAKETIME_CACHE_DURATION": "1",
                                  "FAKETIME_DONT_FAKE_MONOTONIC": "1", "FAKETIME_FORCE_MONOTONIC_FIX": "0"}

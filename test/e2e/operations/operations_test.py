@@ -136,7 +136,3 @@ class Operations(unittest.TestCase):
         self.assertEqual(self.node.request("GET", "/readyz?verbose").body,
                          b"[+]data_corruption ok\n[+]serializable_read ok\n"
                          b"[+]linearizable_read ok\n[+]non_learner ok\nok\n")
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -4,7 +4,9 @@ import json
 import os
 import unittest
 
-from harness import Cluster, serial, wait_until
+import pytest
+
+from harness import Cluster, wait_until
 
 SECONDS = 6
 
@@ -14,7 +16,7 @@ def lines(node):
 
 
 class OperatorLog(unittest.TestCase):
-    @serial
+    @pytest.mark.serial
     def test_a_node_under_steady_load_logs_almost_nothing(self):
         with Cluster(3) as cluster:
             cluster.start()
@@ -53,7 +55,3 @@ class OperatorLog(unittest.TestCase):
             self.assertEqual(second.terminate(), 0)
             self.assertRegex(log(), r"stepped down as leader reason=transfer successor=node\d\n")
             self.assertRegex(log(), r"info: stopped exit_code=0\n$")
-
-
-if __name__ == "__main__":
-    unittest.main()

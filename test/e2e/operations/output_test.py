@@ -7,13 +7,15 @@ import threading
 import time
 import unittest
 
-from harness import EVENTS, Cluster, Connection, serial, wait_until
+import pytest
+
+from harness import EVENTS, Cluster, Connection, wait_until
 
 LATENCY_S_MAX = 0.5
 
 
 class Output(unittest.TestCase):
-    @serial
+    @pytest.mark.serial
     def test_R9_a_blocked_reader_of_the_events_does_not_stall_the_node(self):
         with Cluster(1, flags=[*EVENTS, "-trace", "full"]) as cluster:
             node = cluster.nodes[0]
@@ -99,7 +101,7 @@ class Output(unittest.TestCase):
             self.assertIn("role.change", types)
 
 
-@serial
+@pytest.mark.serial
 class IdleClients(unittest.TestCase):
     def test_idle_connections_do_not_delay_other_clients(self):
         with Cluster(1) as cluster:

@@ -57,9 +57,9 @@ class ProbesAndSignals(unittest.TestCase):
 
     def test_SIGHUP_does_not_stop_vizor(self):
         with tempfile.TemporaryDirectory() as directory, Vizor(directory) as vizor:
-            os.rename(vizor.stderr_path, vizor.stderr_path + ".1")
+            os.rename(vizor.log_path(), vizor.log_path() + ".1")
             vizor.process.send_signal(signal.SIGHUP)
-            wait_until("a new file", lambda: os.path.exists(vizor.stderr_path))
+            wait_until("a new file", lambda: os.path.exists(vizor.log_path()))
             self.assertTrue(vizor.is_live())
 
     def test_SIGPIPE_stops_neither_a_node_nor_vizor(self):
@@ -116,10 +116,6 @@ class Health(unittest.TestCase):
         self.assertEqual(self.probed_url("graftd", "vizor", "serve", "-addr", "0.0.0.0:84"),
                          "http://127.0.0.1:84/livez")
         self.assertEqual(self.probed_url("bash"), "")
-
-
-if __name__ == "__main__":
-    unittest.main()
 
 
 class Entrypoint(unittest.TestCase):

@@ -7,7 +7,7 @@ import socket
 import subprocess
 import unittest
 
-from harness import Cluster, Ports, file_hashes, run_graftd
+from harness import Cluster, Ports, file_hashes, graftd, run_graftd
 
 
 def error_line(test, run, code):
@@ -143,12 +143,11 @@ class Program(unittest.TestCase):
             self.assertIn("Try: graftd", run.stderr.decode(), arguments)
 
     def test_the_program_can_be_invoked_by_the_names_of_the_original_demo(self):
-        import harness
         import tempfile
         with tempfile.TemporaryDirectory() as directory:
             for name, prefix in (("raftnode", "graftd node: "), ("vizor", "graftd vizor: ")):
                 connection = os.path.join(directory, name)
-                os.symlink(os.path.abspath(harness.graftd()), connection)
+                os.symlink(os.path.abspath(graftd()), connection)
                 run = subprocess.run([connection, "-no-such-flag"], capture_output=True, text=True,
                                      timeout=10)
                 self.assertEqual(run.returncode, 2, run.stderr)

@@ -16,10 +16,10 @@ import threading
 import time
 import unittest
 
-from dropin.sabotage import falsify_history, flip_bit, flip_in_files, flip_in_memory, is_tail_recorded
-from harness import graftd, is_sanitized, request, wait_until
-from migration.swap_cluster import GRAFTD, Client, SwapCluster
-from values_test import decoded, post, resume_watch, status
+from e2e.storage.large_values import post, resume_watch, status
+from harness import GRAFTD, SwapCluster, graftd, is_sanitized, request, wait_until
+from harness.gateway import Client, decoded
+from harness.sabotage import falsify_history, flip_bit, flip_in_files, flip_in_memory, is_tail_recorded
 
 SMALL = b"a small value"
 LARGE = random.Random(0).randbytes(5000)
@@ -42,7 +42,7 @@ def wait_saved(member):
 
 
 def probe(member, path):
-    return request(member.client_port, "GET", path).status
+    return request(member.http_port, "GET", path).status
 
 
 def run(*arguments):
@@ -50,7 +50,7 @@ def run(*arguments):
 
 
 def client_status(member):
-    return run("client", "-endpoints", f"127.0.0.1:{member.client_port}", "status")
+    return run("client", "-endpoints", f"127.0.0.1:{member.http_port}", "status")
 
 
 class DamageTest(unittest.TestCase):
@@ -229,7 +229,7 @@ class OnlyCopy(DamageTest):
             if repairs > 0:
                 self.assert_repaired(member, repairs)
             self.assertIn("flipped a bit", run("chaos", "damage", "v/small" if repairs < 4 else "v/large",
-                                               "-on", f"node:127.0.0.1:{member.client_port}").stdout)
+                                               "-on", f"node:127.0.0.1:{member.http_port}").stdout)
         self.assertIn("restart the member", member.wait_log("staying out of service"))
         self.assert_out_of_service(member)
         member.terminate()
@@ -283,7 +283,7 @@ class LogTail(DamageTest):
             follower.kill()
             follower.start_as(GRAFTD)
             follower.wait_log("log has lost writes")
-        self.assertRaises(TimeoutError, request, third.client_port, "POST", "/v3/kv/put", '{"key":"aw=="}', 5)
+        self.assertRaises(TimeoutError, request, third.http_port, "POST", "/v3/kv/put", '{"key":"aw=="}', 5)
         self.cluster.run(GRAFTD, leader)
         wait_until("the readmission", follower.is_ready)
         self.assertEqual(decoded(follower.call("kv/range", key=b"k")["kvs"]), [(b"k", b"acknowledged")])

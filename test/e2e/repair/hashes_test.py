@@ -128,7 +128,3 @@ class DataInEvents(unittest.TestCase):
         self.assertIn('"get-auth"', text)
         self.assertIn('"set-auth"', text)
         self.assertEqual(set(re.findall(r'"val":"([^"]+)', text)), {"private-value"})
-
-
-if __name__ == "__main__":
-    unittest.main()

@@ -80,7 +80,3 @@ class Consistency(unittest.TestCase):
             self.assertEqual(counter.stale_reads, [])
             counter.increment(follower, "&level=local")
             self.assertEqual(counter.stale_reads, [(0, counter.highest)])
-
-
-if __name__ == "__main__":
-    unittest.main()

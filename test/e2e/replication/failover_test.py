@@ -6,7 +6,9 @@ import threading
 import time
 import unittest
 
-from harness import Cluster, Connection, request, serial, wait_until
+import pytest
+
+from harness import Cluster, Connection, request, wait_until
 
 WRITERS = 4
 KILLS_UNDER_LOAD = 3
@@ -98,7 +100,7 @@ class Durability(unittest.TestCase):
         return json.loads(response.body) if response.status == 200 else None
 
 
-@serial
+@pytest.mark.serial
 class Failover(unittest.TestCase):
     def test_writes_resume_soon_after_the_leader_is_killed(self):
         with Cluster(3) as cluster:

@@ -1,13 +1,12 @@
 """Tests nodes that are paused or run out of disk space."""
 
-import http.client
 import json
 import os
 import resource
 import signal
 import unittest
 
-from harness import EVENTS, Cluster, SmallDisk, wait_until
+from harness import EVENTS, Cluster, SmallDisk, http_connection, wait_until
 
 PAUSES = 3
 
@@ -37,7 +36,7 @@ class Pause(unittest.TestCase):
 
     @staticmethod
     def read_on_resume(node):
-        connection = http.client.HTTPConnection("127.0.0.1", node.http_port, timeout=8.0)
+        connection = http_connection(node.http_port, 8.0)
         connection.request("GET", "/key/user?timeout=2s")
         node.process.send_signal(signal.SIGCONT)
         return connection.getresponse()

@@ -9,14 +9,10 @@ import collections
 import contextlib
 import functools
 import json
-import os
-import sys
 
-from harness import REPOSITORY
-
-sys.path.append(os.path.join(REPOSITORY, "test", "hostile"))
-import wire  # noqa: E402
-from wire import field  # noqa: E402
+from harness import wire
+from harness.grpc_client import Http2Connection
+from harness.wire import field
 
 ALL_KEYS = wire.prefix_range(b"data/")
 
@@ -31,7 +27,7 @@ class Refused(Exception):
 
 async def grpc(port, token, method, request, hold=None):
     """Returns the parsed messages of the response, or only the first message for a watch."""
-    with contextlib.closing(wire.Http2Connection(token)) as connection:
+    with contextlib.closing(Http2Connection(token)) as connection:
         await connection.open(port, None)
         await connection.start()
         stream = await connection.open_stream(method, keeps_messages=True)

@@ -23,17 +23,13 @@ import pathlib
 import random
 import shutil
 import signal
-import sys
 import tempfile
 import unittest
 
-from dropin.etcd_cluster import EtcdCluster
-from harness import DEADLINE_S, REPOSITORY, Cluster, is_sanitized, run_client, run_graftd
-from restart_calls import Client, Refused, Reply, all_calls, grpc, grpc_backup, grpc_read, http, revision_of
-
-sys.path.append(os.path.join(REPOSITORY, "test", "hostile"))
-import wire  # noqa: E402
-from wire import field  # noqa: E402
+from e2e.replication.restart_calls import (Client, Refused, Reply, all_calls, grpc, grpc_backup, grpc_read, http,
+                                           revision_of)
+from harness import DEADLINE_S, Cluster, EtcdCluster, is_sanitized, run_client, run_graftd, wire
+from harness.wire import field
 
 SEED = os.environ.get("GRAFTD_RESTART_SEED") or str(random.randrange(10**9))
 RESTARTS = int(os.environ.get("GRAFTD_RESTARTS") or 48)
@@ -54,6 +50,7 @@ CHECKS = ("quorum serves", "livez during a start", "revision of a read", "revisi
 
 # ---- data shapes ----
 # Each function returns the sizes of a batch of values.
+
 
 def small_sizes(rng):
     return [rng.choice((0, rng.randrange(100), rng.randrange(4000))) for _ in range(rng.randrange(1, 20))]
@@ -91,7 +88,7 @@ class Scenario:
         if command == "etcd":
             self.cluster = EtcdCluster(size, [f"--heartbeat-interval={heartbeat_ms}",
                                               f"--election-timeout={election_ms}", "--bcrypt-cost=4"])
-            self.members = [Member(server, server.client_port) for server in self.cluster.members]
+            self.members = [Member(server, server.http_port) for server in self.cluster.members]
         else:
             self.cluster = Cluster(size)
             self.members = [Member(server, server.http_port) for server in self.cluster.nodes]

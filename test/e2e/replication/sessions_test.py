@@ -6,7 +6,7 @@ import threading
 import time
 import unittest
 
-from harness import Cluster, run_client, wait_until
+from harness import Cluster, http_connection, run_client, wait_until
 
 CLIENTS = 4
 KILLS = 4
@@ -21,7 +21,7 @@ def open_session(node):
 
 def put_in_session(port, key, pairs, timeout=3.0):
     """Writes `pairs` with `key` as the Idempotency-Key. Returns (status, body, revision header)."""
-    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=timeout)
+    connection = http_connection(port, timeout)
     try:
         connection.request("POST", "/key?timeout=2s", json.dumps(pairs),
                            {"Idempotency-Key": key})

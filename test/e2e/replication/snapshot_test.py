@@ -132,7 +132,3 @@ class Snapshots(unittest.TestCase):
                     acknowledged[key] = value
             except OSError:
                 pass
-
-
-if __name__ == "__main__":
-    unittest.main()

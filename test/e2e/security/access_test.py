@@ -9,12 +9,9 @@ import shutil
 import time
 import unittest
 
-from dropin.etcd_cluster import EtcdCluster, real_etcd
-from harness import DEADLINE_S, http_connection, request, run_graftd, wait_until
+from e2e.security.etcd_users import enable_authentication, log_in, post
+from harness import DEADLINE_S, EtcdCluster, http_connection, real_etcd, request, run_graftd, wait_until
 
-SETUP = ("user add root:r", "role add admin", "role grant-permission admin --prefix read app/",
-         "user add ann+1:a", "user grant-role ann+1 admin", "put app/k visible", "put other hidden",
-         "auth enable")
 # Commands that follow SETUP, and a part of the output that etcd gives too.
 AFTER_SETUP = (
     ("get app/k", "user name is empty"),
@@ -40,26 +37,12 @@ STATUS_REQUESTS = (("POST", "/v3/maintenance/status", "{}"), ("POST", "/v3/maint
                    ("GET", "/v1/status", None), ("GET", "/v1/members", None))
 
 
-def enable_authentication(member):
-    for command in SETUP:
-        member.output(*command.split())
-
-
-def call(member, path, token=None, **body):
-    return request(member.client_port, "POST", "/v3/" + path, json.dumps(body), DEADLINE_S,
-                   {"Authorization": token} if token else {})
-
-
-def log_in(member, name, password):
-    return call(member, "auth/authenticate", name=name, password=password).json().get("token")
-
-
 def first_status_codes(member, requests=STATUS_REQUESTS):
     """Sends `requests` without credentials as soon as the client port is open. Returns the first codes except 503."""
     def send(arguments):
         def attempt():
             with contextlib.suppress(ConnectionRefusedError):
-                status = request(member.client_port, *arguments, DEADLINE_S).status
+                status = request(member.http_port, *arguments, DEADLINE_S).status
                 return status != 503 and status
         return wait_until("the client port", attempt, DEADLINE_S, 0.001)
     with concurrent.futures.ThreadPoolExecutor(len(requests)) as pool:
@@ -98,7 +81,7 @@ class AccessRules(unittest.TestCase):
             first.start()
             without_quorum = [one for one in STATUS_REQUESTS if "hashkv" not in one[1]]
             self.assertEqual(first_status_codes(first, without_quorum), [400, 401, 401])
-            self.assertEqual(request(first.client_port, "GET", "/metrics").status, 200)
+            self.assertEqual(request(first.http_port, "GET", "/metrics").status, 200)
             second.start()
             self.assertEqual(first_status_codes(first.wait_ready()), [400, 400, 401, 401])
 
@@ -110,15 +93,15 @@ class AccessRules(unittest.TestCase):
             unused, used = log_in(member, "ann+1", "a"), log_in(member, "root", "r")
             end = time.monotonic() + 6.5
             while time.monotonic() < end:
-                self.assertEqual(call(member, "kv/range", used, key="YQ==").status, 200)
+                self.assertEqual(post(member, "kv/range", used, key="YQ==").status, 200)
                 time.sleep(0.1)
-            self.assertIn("invalid auth token", call(member, "kv/range", unused, key="YQ==").json()["message"])
+            self.assertIn("invalid auth token", post(member, "kv/range", unused, key="YQ==").json()["message"])
 
     def test_authentication_without_tls_covers_both_apis_and_open_watches(self):
         with EtcdCluster(1) as cluster:
             cluster.etcdctl_flags = [f"--dial-timeout={DEADLINE_S}s"]
             member = cluster.start().members[0]
-            port = member.client_port
+            port = member.http_port
             for warning in ("client traffic is not encrypted", "peer traffic is not encrypted",
                             "every client that can connect has full access"):
                 self.assertIn(warning, member.log())
@@ -143,7 +126,7 @@ class AccessRules(unittest.TestCase):
                 self.assertEqual(request(port, *route.split()).status, 401, route)
                 self.assertEqual(request(port, *route.split(), headers={"Authorization": token}).status, 403, route)
             self.assertEqual(request(port, "GET", "/metrics").status, 200)
-            self.assertTrue(call(member, "auth/status").json()["enabled"])
+            self.assertTrue(post(member, "auth/status").json()["enabled"])
             member.output("--user", "root:r", "auth", "disable")
             self.assertIn("hidden", member.output("get", "other"))
 
@@ -157,14 +140,14 @@ class AccessRules(unittest.TestCase):
             first.start()
             wait_until("a report on the start", lambda: "waiting for a leader" in first.log())
             self.assertIn("still starting", first.log())
-            self.assertEqual([call(first, "maintenance/status", token).status for token in (root, None)], [503, 400])
-            self.assertEqual(request(first.client_port, "GET", "/v1/status", headers={"Authorization": root}).status,
+            self.assertEqual([post(first, "maintenance/status", token).status for token in (root, None)], [503, 400])
+            self.assertEqual(request(first.http_port, "GET", "/v1/status", headers={"Authorization": root}).status,
                              200)
             for path in ("kv/range", "maintenance/hash", "maintenance/hashkv"):
                 with self.assertRaises(TimeoutError):
-                    request(first.client_port, "POST", "/v3/" + path, '{"key":"b3RoZXI=","serializable":true}', 1,
+                    request(first.http_port, "POST", "/v3/" + path, '{"key":"b3RoZXI=","serializable":true}', 1,
                             {"Authorization": root})
-            read = request(first.client_port, "GET", "/v1/kv/other?level=local", None, DEADLINE_S,
+            read = request(first.http_port, "GET", "/v1/kv/other?level=local", None, DEADLINE_S,
                            {"Authorization": root})
             self.assertEqual(read.status, 503)
             self.assertIn(b"recovering", read.body)
@@ -177,14 +160,14 @@ class AccessRules(unittest.TestCase):
                                          key=lambda one: b"\netcd_server_is_leader 1" in one.probe("/metrics").body)
             enable_authentication(leader)
             token = log_in(follower, "root", "r")
-            lease = call(follower, "lease/grant", token, TTL=60).json()["ID"]
+            lease = post(follower, "lease/grant", token, TTL=60).json()["ID"]
             follower.delay_fsync(600_000)
             for _ in range(100):  # The leader then sends no more until the follower acknowledges them.
-                call(leader, "kv/put", token, key="YQ==")
+                post(leader, "kv/put", token, key="YQ==")
             self.assertTrue(log_in(leader, "ann+1", "a"))
-            self.assertEqual(call(leader, "auth/role/add", token, name="new").status, 200)
-            self.assertEqual(call(follower, "lease/keepalive", token, ID=lease).json()["result"]["TTL"], "60")
-            self.assertEqual(call(follower, "lease/grant", token, TTL=3).json()["TTL"], "3")
+            self.assertEqual(post(leader, "auth/role/add", token, name="new").status, 200)
+            self.assertEqual(post(follower, "lease/keepalive", token, ID=lease).json()["result"]["TTL"], "60")
+            self.assertEqual(post(follower, "lease/grant", token, TTL=3).json()["TTL"], "3")
 
     def test_members_answer_if_their_disks_freeze_before_they_have_recorded_the_new_cluster(self):
         with EtcdCluster(3) as cluster:
@@ -194,7 +177,7 @@ class AccessRules(unittest.TestCase):
                 member.delay_fsync(600_000)
             end = time.monotonic() + 3  # A member updates its record once a second.
             while time.monotonic() < end:
-                self.assertEqual([call(member, "maintenance/status").status for member in cluster.members], [200] * 3)
+                self.assertEqual([post(member, "maintenance/status").status for member in cluster.members], [200] * 3)
                 time.sleep(0.1)
 
     def test_a_restore_drops_login_tokens(self):
@@ -209,7 +192,7 @@ class AccessRules(unittest.TestCase):
             result = run_graftd("restore", "-id", member.name, snapshot, member.directory)
             self.assertEqual(result.returncode, 0, result.stderr)
             member.start().wait_ready()
-            self.assertEqual([call(member, "kv/range", each, key="YQ==").status
+            self.assertEqual([post(member, "kv/range", each, key="YQ==").status
                               for each in (token, log_in(member, "root", "r"))], [401, 200])
 
     def test_a_member_that_loses_its_leader_just_after_joining_serves_local_reads(self):
@@ -219,36 +202,36 @@ class AccessRules(unittest.TestCase):
             first.output("member", "add", joiner.name, "--peer-urls", joiner.peer_url)
             joiner.start().wait_ready()
             first.kill()
-            self.assertEqual(call(joiner, "kv/range", key="YQ==", serializable=True).status, 200)
+            self.assertEqual(post(joiner, "kv/range", key="YQ==", serializable=True).status, 200)
 
     def test_revisions_leases_members_and_hashed_passwords_follow_etcd(self):
         with EtcdCluster(1) as cluster:
             member = cluster.start().members[0]
             enable_authentication(member)
             root, ann = log_in(member, "root", "r"), log_in(member, "ann+1", "a")
-            call(member, "lease/grant", root, ID=7, TTL=600)
+            post(member, "lease/grant", root, ID=7, TTL=600)
             with self.subTest("only puts advance the revision"):
-                self.assertEqual(call(member, "kv/put", root, key="YQ==", lease=7).json()["header"]["revision"], "4")
+                self.assertEqual(post(member, "kv/put", root, key="YQ==", lease=7).json()["header"]["revision"], "4")
             with self.subTest("a lease is hidden from a user who may not read its keys"):
-                self.assertEqual([call(member, "lease/timetolive", ann, ID=7, keys=keys).status
+                self.assertEqual([post(member, "lease/timetolive", ann, ID=7, keys=keys).status
                                   for keys in (False, True)], [403, 403])
-                self.assertEqual([call(member, "lease/leases", token).status for token in (ann, root)], [403, 200])
+                self.assertEqual([post(member, "lease/leases", token).status for token in (ann, root)], [403, 200])
             with self.subTest("the member list has no peer URLs without credentials"):
-                listed, = call(member, "cluster/member/list", root).json()["members"]
+                listed, = post(member, "cluster/member/list", root).json()["members"]
                 self.assertEqual(listed.pop("peerURLs"), [member.peer_url])
-                self.assertEqual(call(member, "cluster/member/list").json()["members"], [listed])
+                self.assertEqual(post(member, "cluster/member/list").json()["members"], [listed])
             with self.subTest("a user without a key permission gets no lease"):
-                self.assertEqual(call(member, "auth/user/add", root, name="eve", password="e").status, 200)
-                self.assertEqual(call(member, "lease/grant", log_in(member, "eve", "e"), TTL=9).status, 403)
+                self.assertEqual(post(member, "auth/user/add", root, name="eve", password="e").status, 200)
+                self.assertEqual(post(member, "lease/grant", log_in(member, "eve", "e"), TTL=9).status, 403)
             with self.subTest("a change to an empty password disables logins"):
-                self.assertEqual(call(member, "auth/user/changepw", root, name="eve").status, 200)
+                self.assertEqual(post(member, "auth/user/changepw", root, name="eve").status, 200)
                 self.assertEqual([log_in(member, "eve", password) for password in ("e", "")], [None, None])
             with self.subTest("a hashed password is never used"):
                 hashed = base64.b64encode(b"$2b$04$abcdefghijklmnopqrstuu369LYjJlegQeGD0CWsjs58fASePKjWq").decode()
-                self.assertEqual(call(member, "auth/user/add", root, name="bob", hashedPassword=hashed).status, 200)
+                self.assertEqual(post(member, "auth/user/add", root, name="bob", hashedPassword=hashed).status, 200)
                 self.assertFalse(log_in(member, "bob", "hashed"))
                 self.assertEqual(
-                    call(member, "auth/user/changepw", root, name="bob", hashedPassword=hashed).status, 400)
+                    post(member, "auth/user/changepw", root, name="bob", hashedPassword=hashed).status, 400)
                 self.assertFalse(log_in(member, "bob", "hashed"))
 
     def test_a_member_list_that_is_requested_during_the_start_of_an_open_store_is_complete(self):
@@ -259,7 +242,7 @@ class AccessRules(unittest.TestCase):
 
             def list_members():
                 with contextlib.suppress(ConnectionRefusedError):
-                    return call(member, "cluster/member/list").json()
+                    return post(member, "cluster/member/list").json()
             listed = wait_until("the client port", list_members, DEADLINE_S, 0.001)
             self.assertEqual(listed["members"][0].get("peerURLs"), [member.peer_url])
 
@@ -267,12 +250,12 @@ class AccessRules(unittest.TestCase):
         with EtcdCluster(1) as cluster:
             member = cluster.start().members[0]
             enable_authentication(member)
-            connection = http_connection(member.client_port, DEADLINE_S, None)
+            connection = http_connection(member.http_port, DEADLINE_S, None)
             self.addCleanup(connection.close)
             connection.request("GET", "/v1/watch?key=app/k", headers={"Authorization": log_in(member, "ann+1", "a")})
             watch = connection.getresponse()
             self.assertEqual(watch.status, 200)
-            call(member, "auth/role/delete", log_in(member, "root", "r"), role="admin")
+            post(member, "auth/role/delete", log_in(member, "root", "r"), role="admin")
             self.assertIn(b"forbidden", watch.read())
 
     def test_a_joining_member_is_never_open(self):

@@ -6,16 +6,9 @@ import json
 import socket
 import unittest
 
-from harness import Cluster, Node, http_connection, request
+from harness import Cluster, FileLimitedNode, http_connection, request
 
 HTTP2_PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + bytes([0, 0, 0, 4, 0, 0, 0, 0, 0])
-
-
-class FileLimitedNode(Node):
-    """A node whose file descriptor limit is only enough for 150 clients."""
-
-    def command(self, *extra):
-        return ["prlimit", "--nofile=300:300", *super().command(*extra)]
 
 
 def enable_auth(cluster):
@@ -109,7 +102,3 @@ class AnonymousHttp(unittest.TestCase):
             self.assertEqual(request(node.http_port, "PUT", "/v1/kv/a", b"3", 8, headers, anonymous).status, 200)
             self.assertEqual(request(node.http_port, "GET", "/readyz", tls=anonymous).status, 200)
             self.assertIn("clients without credentials have reached the limit", node.stderr())
-
-
-if __name__ == "__main__":
-    unittest.main()

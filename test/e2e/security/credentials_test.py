@@ -6,8 +6,7 @@ import pathlib
 import threading
 import unittest
 
-from dropin.etcd_cluster import EtcdCluster
-from harness import DEADLINE_S, Vizor, request, run_client, run_graftd, wait_until
+from harness import DEADLINE_S, EtcdCluster, Vizor, request, run_client, run_graftd, wait_until
 
 USER = "--user=root:the-password"
 
@@ -25,7 +24,7 @@ class Relay(http.server.BaseHTTPRequestHandler):
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
         self.server.received.append(f"{self.path} {self.headers} {body}")
         try:
-            response = request(self.server.member.client_port, self.command, self.path, body, headers=self.headers)
+            response = request(self.server.member.http_port, self.command, self.path, body, headers=self.headers)
             self.send_response_only(response.status)
             for field in response.headers.items():
                 self.send_header(*field)
@@ -48,7 +47,7 @@ class AdvertisedAddresses(unittest.TestCase):
         self.addCleanup(self.relay.shutdown)
         self.advertised = f"127.0.0.1:{self.relay.server_port}"
         self.relay.member.settings["advertise-client-urls"] = "http://" + self.advertised
-        self.endpoint = f"localhost:{self.named.client_port}"  # This member advertises another name.
+        self.endpoint = f"localhost:{self.named.http_port}"  # This member advertises another name.
         self.cluster.start()
         wait_until("the address", lambda: self.advertised in self.named.output("member", "list"))
         self.named.output("user", "add", "root:the-password")
@@ -57,9 +56,9 @@ class AdvertisedAddresses(unittest.TestCase):
         self.assertNotRegex("".join(self.relay.received), "Bearer|the-password")
 
     def wait_left_out(self, vizor):
-        log = pathlib.Path(vizor.stderr_path)
+        log = pathlib.Path(vizor.log_path())
         wait_until("the warning", lambda: self.advertised + " was left out" in log.read_text(), 2 * DEADLINE_S)
-        self.assertNotIn(f"{self.named.client_port} was left out", log.read_text())
+        self.assertNotIn(f"{self.named.http_port} was left out", log.read_text())
 
     def test_the_client_names_the_member_that_it_left_out_and_its_advice_works(self):
         self.named.output("auth", "enable")

@@ -10,8 +10,8 @@ import ssl
 import subprocess
 import unittest
 
-from dropin.etcd_cluster import require_program
-from harness import Cluster, Vizor, chaos, request, run_client, run_graftd, wait_until
+from harness import (Cluster, Vizor, chaos, etcdctl_credentials, etcdctl_output, request, require_program, run_client,
+                     run_graftd, wait_until)
 
 
 def connect(port, context):
@@ -98,16 +98,11 @@ class Encryption(unittest.TestCase):
             self.assertEqual(cluster.nodes[0].terminate(), 0)
 
     def test_etcdctl_works_with_its_usual_tls_flags(self):
-        if not shutil.which("etcdctl"):
-            self.skipTest("needs etcdctl")
         with Cluster(1, secure=True) as cluster:
-            command = ["etcdctl", "--endpoints", f"https://{cluster.start().endpoints()}", "--cacert",
-                       "ca.crt", "--cert", "tls.crt", "--key", "tls.key"]
-            large = os.urandom(400_000).hex().encode()
-            for subcommand in ("put", "get"):
-                output = self.assert_success(subprocess.run([*command, subcommand, "a"], input=large, timeout=20,
-                                                            cwd=cluster.certs("admin"), capture_output=True))
-            self.assertTrue(output.split() == [b"a", large])
+            flags = f"https://{cluster.start().endpoints()}", *etcdctl_credentials(cluster.certs("admin"))
+            large = os.urandom(400_000).hex()
+            etcdctl_output(*flags, "put", "a", stdin=large)
+            self.assertTrue(etcdctl_output(*flags, "get", "a").split() == ["a", large])
 
     def test_sslscan_finds_nothing_weak_at_any_port(self):
         require_program("sslscan")

@@ -75,7 +75,3 @@ class EscapedValues(unittest.TestCase):
                        lambda: len(select.select(connections, [], [], 0)[0]) == len(connections), deadline_s=30)
             self.assertLess(node.memory_bytes("VmHWM") - before, 1.25 * 64 * MIB + 64 * MIB)
             self.assertLess(longest_work_s(node), 0.5)
-
-
-if __name__ == "__main__":
-    unittest.main()

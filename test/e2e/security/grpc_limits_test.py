@@ -5,28 +5,10 @@ import socket
 import struct
 import unittest
 
-from harness import Cluster, Node, wait_until
-
-DATA, HEADERS, RST_STREAM, SETTINGS, WINDOW_UPDATE = 0, 1, 3, 4, 8
-END_STREAM, END_HEADERS = 1, 4
-HEALTH_CHECK = "/grpc.health.v1.Health/Check"
-PUT, RANGE = "/etcdserverpb.KV/Put", "/etcdserverpb.KV/Range"
-
-
-def frame(kind, flags, stream, payload=b""):
-    return len(payload).to_bytes(3, "big") + struct.pack(">BBI", kind, flags, stream) + payload
-
-
-def call(stream, method, message=None, declared_size=None):
-    """Returns the frames that start a call. The request is complete unless `declared_size` is given."""
-    fields = ((":method", "POST"), (":path", method), ("content-type", "application/grpc"))
-    block = b"".join(bytes([0, len(name)]) + name.encode() + bytes([len(value)]) + value.encode()
-                     for name, value in fields)
-    frames = frame(HEADERS, END_HEADERS, stream, block)
-    if message is not None:
-        frames += frame(DATA, 0 if declared_size else END_STREAM, stream,
-                        struct.pack(">BI", 0, declared_size or len(message)) + message)
-    return frames
+from harness import Cluster, FileLimitedNode, wait_until
+from harness.grpc_client import GrpcConnection
+from harness.wire import (DATA, HEADERS, HEALTH, PREFACE, PUT, RANGE, RST_STREAM, SETTINGS, call_frames, frame,
+                          grpc_message)
 
 
 def connect(node, settings=b""):
@@ -35,7 +17,7 @@ def connect(node, settings=b""):
     if context := node.cluster.tls("anybody"):
         context.set_alpn_protocols(["h2"])
         connection = context.wrap_socket(connection, server_hostname="127.0.0.1")
-    connection.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(SETTINGS, 0, 0, settings))
+    connection.sendall(PREFACE + frame(SETTINGS, 0, 0, settings))
     return connection
 
 
@@ -56,40 +38,16 @@ def put_request(size):
 def run_concurrently(node, method, message, count):
     """Makes `count` calls at once on one connection, obeying flow control and reading promptly.
 
-    Returns the number of response bytes of each call that has ended.
+    Returns the number of response bytes of each call that has succeeded.
     """
-    body = memoryview(struct.pack(">BI", 0, len(message)) + message)
-    unsent = {2 * n + 1: body for n in range(count)}
-    windows = dict.fromkeys([0, *unsent], 65_535)
-    received, ended = dict.fromkeys(unsent, 0), []
-    with connect(node, struct.pack(">HI", 4, 1 << 30)) as connection, connection.makefile("rb") as reader:
-        connection.sendall(frame(WINDOW_UPDATE, 0, 0, struct.pack(">I", 1 << 30)) +
-                           b"".join(call(stream, method) for stream in unsent))
-        while len(ended) < count:
+    body = grpc_message(message)
+    with GrpcConnection(node.http_port, 5) as connection:
+        unsent = {connection.new_stream(method, keeps_messages=True): body for _ in range(count)}
+        while connection.streams:
             for stream, rest in unsent.items():
-                while size := min(len(rest), windows[0], windows[stream], 16_384):
-                    connection.sendall(frame(DATA, END_STREAM * (size == len(rest)), stream, bytes(rest[:size])))
-                    rest = unsent[stream] = rest[size:]
-                    windows[0] -= size
-                    windows[stream] -= size
-            if not (header := reader.read(9)):
-                break
-            kind, flags, stream = struct.unpack(">BBI", header[3:])
-            payload = reader.read(int.from_bytes(header[:3], "big"))
-            if kind == WINDOW_UPDATE:
-                windows[stream] += int.from_bytes(payload, "big")
-            elif kind == DATA:
-                received[stream] += len(payload)
-            elif kind == HEADERS and flags & END_STREAM:
-                ended.append(received[stream])
-    return ended
-
-
-class FileLimitedNode(Node):
-    """A node whose file descriptor limit is only enough for about 150 clients."""
-
-    def command(self, *extra):
-        return ["prlimit", "--nofile=300:300", *super().command(*extra)]
+                unsent[stream] = connection.offer(stream, rest, end=True)
+            connection.exchange()
+    return [len(stream.input) for stream in unsent if stream.outcome == "grpc 0"]
 
 
 class GrpcLimits(unittest.TestCase):
@@ -97,10 +55,10 @@ class GrpcLimits(unittest.TestCase):
         with Cluster(1, secure=True) as cluster:
             node = cluster.start().nodes[0]
             zero_window = struct.pack(">HI", 4, 0)
-            for method in (HEALTH_CHECK, "/etcdserverpb.KV/Put"):
+            for method in (HEALTH, "/etcdserverpb.KV/Put"):
                 with connect(node, zero_window) as connection:
-                    connection.sendall(b"".join(call(2 * n + 1, HEALTH_CHECK, b"") for n in range(100)))
-                    connection.sendall(call(201, method, bytes(16_000), declared_size=2_000_000))
+                    connection.sendall(b"".join(call_frames(2 * n + 1, HEALTH, b"") for n in range(100)))
+                    connection.sendall(call_frames(201, method, bytes(16_000), declared_size=2_000_000))
                     types = frame_types(connection, 201)
                     self.assertEqual([next(types), next(types)], [HEADERS, RST_STREAM])
 
@@ -115,8 +73,8 @@ class GrpcLimits(unittest.TestCase):
 
     def test_thousands_of_watch_streams_do_not_block_a_put_on_their_connection(self):
         with Cluster(1) as cluster, connect(cluster.start().nodes[0]) as connection:
-            connection.sendall(b"".join(call(2 * n + 1, "/etcdserverpb.Watch/Watch") for n in range(5000)))
-            connection.sendall(call(10_001, "/etcdserverpb.KV/Put", b"\x0a\x01k\x12\x01v"))
+            connection.sendall(b"".join(call_frames(2 * n + 1, "/etcdserverpb.Watch/Watch") for n in range(5000)))
+            connection.sendall(call_frames(10_001, "/etcdserverpb.KV/Put", b"\x0a\x01k\x12\x01v"))
             types = frame_types(connection, 10_001)
             self.assertEqual([next(types), next(types), next(types)], [HEADERS, DATA, HEADERS])
 
@@ -140,7 +98,7 @@ class GrpcLimits(unittest.TestCase):
                 with connect(follower) as connection:
                     connection.settimeout(2)  # Less than the time after which the waiting calls fail.
                     for n, request in enumerate(waiting):
-                        connection.sendall(call(2 * n + 1, *request))
-                    connection.sendall(call(10_001, method, message))
+                        connection.sendall(call_frames(2 * n + 1, *request))
+                    connection.sendall(call_frames(10_001, method, message))
                     types = frame_types(connection, 10_001)
                     self.assertEqual([next(types), next(types), next(types)], [HEADERS, DATA, HEADERS])

@@ -120,7 +120,3 @@ class Http2(unittest.TestCase):
         for invalid in (bomb[:-4] + struct.pack("<I", 100), put + put, b"junk", b""):
             self.assertIn(b"grpc-status: 13", self.grpc("KV/Put", grpc_frame(invalid)))
         self.assertIn(b"grpc-status: 12", self.grpc("KV/Put", grpc_frame(put), encoding="snappy"))
-
-
-if __name__ == "__main__":
-    unittest.main()

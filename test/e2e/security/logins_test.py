@@ -13,8 +13,10 @@ import subprocess
 import threading
 import unittest
 
-from harness import Cluster, http_connection, is_sanitized, request, run_graftd, serial, wait_until
-from secure.users_test import PASSWORD, enable_auth, run_checked, status_of
+import pytest
+
+from e2e.security.users import PASSWORD, enable_auth, run_checked, status_of
+from harness import Cluster, http_connection, is_sanitized, request, run_graftd, wait_until
 
 FAKETIME = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")
 
@@ -73,7 +75,7 @@ def attack(node, threads, path, body, waits=True):
             worker.join()
 
 
-@serial  # Password hashes and floods would starve tests that wait for elections.
+@pytest.mark.serial  # Password hashes and floods would starve tests that wait for elections.
 class HostileLogins(unittest.TestCase):
     def test_a_correct_password_is_accepted_beside_guessers_at_the_same_address(self):
         for user, threads, waits in (("nobody", 48, True), ("till", 48, True), ("till", 1, False)):

@@ -3,13 +3,12 @@
 import shutil
 import socket
 import ssl
-import subprocess
 import time
 import unittest
 
-from dropin.etcd_cluster import require_program
-from harness import Cluster, fake_time, run_graftd, wait_until
-from peer_frames import WIRE_VERSION, frame
+from harness import Cluster, run_graftd, wait_until
+from harness.certificates import expire_certificate
+from harness.peer_frames import WIRE_VERSION, frame
 
 MAGIC = b"graftd peer "
 FORWARD_REQUEST = b"\6"
@@ -50,14 +49,6 @@ def impersonate(node, context, claimed):
         pass
     connection.close()
     return received
-
-
-def expire_certificate(cluster, name):
-    """Replaces the certificate of `name` with one that expired yesterday."""
-    require_program("faketime")
-    subprocess.run("openssl x509 -x509toreq -in tls.crt -key tls.key -out tls.csr && "
-                   f"{fake_time('-2d')} openssl x509 -req -in tls.csr -days 1 -CA ../ca.crt -CAkey ../ca.key "
-                   "-out tls.crt", shell=True, cwd=cluster.certs(name), check=True, capture_output=True)
 
 
 class PeerPort(unittest.TestCase):

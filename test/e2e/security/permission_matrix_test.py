@@ -18,7 +18,7 @@ import subprocess
 import unittest
 
 from harness import REPOSITORY, Cluster, http_connection, run_graftd, tls_context, wait_until
-from secure.peer_port_test import expire_certificate
+from harness.certificates import expire_certificate
 
 ROOT = pathlib.Path(REPOSITORY)
 cached_tls_context = functools.cache(tls_context)

@@ -8,9 +8,9 @@ import ssl
 import subprocess
 import unittest
 
-from dropin.etcd_cluster import EtcdCluster, require_program
-from harness import DEADLINE_S, Ports, Vizor, graftd, request, run_client, run_graftd, wait_until
-from peer_frames import frame
+from harness import (DEADLINE_S, EtcdCluster, Ports, Vizor, graftd, request, require_program, run_client, run_graftd,
+                     wait_until)
+from harness.peer_frames import frame
 
 NO_KEY_IDS = ("subjectKeyIdentifier=none", "authorityKeyIdentifier=none")
 
@@ -80,14 +80,14 @@ class TlsFiles(unittest.TestCase):
         context = self.context(name)
         context.set_alpn_protocols(["graftd"])
         try:
-            return request(port or self.member.client_port, method, path, body, tls=context).status
+            return request(port or self.member.http_port, method, path, body, tls=context).status
         except OSError:
             return None
 
     def is_admitted_as_peer(self, name):
         """Returns true if the peer port reads a frame from the holder of a certificate and responds."""
         try:
-            with socket.create_connection(("127.0.0.1", self.member.peer_port), DEADLINE_S) as plain, \
+            with socket.create_connection(("127.0.0.1", self.member.raft_port), DEADLINE_S) as plain, \
                     self.context(name, "peer-ca").wrap_socket(plain, server_hostname="127.0.0.1") as connection:
                 connection.sendall(frame(b"not a hello"))
                 return bool(connection.recv(1))
@@ -180,7 +180,7 @@ class TlsFiles(unittest.TestCase):
             else:
                 self.assertEqual(self.member.wait_exit(), 1)
             self.assertRegex(self.member.log(), message)
-            os.remove(self.member.log_path)
+            os.remove(self.member.log_path())
 
         del self.cluster.members[1:]
         self.issue("twin", "ca", subject="/CN=ca", extensions=NO_KEY_IDS)
@@ -222,7 +222,7 @@ class TlsFiles(unittest.TestCase):
         self.member.output("put", "1", "secret")
         self.member.output("user", "add", "root:password")
         self.member.output("auth", "enable")
-        port, proxy, flags = self.member.client_port, self.context("root"), self.cluster.etcdctl_flags
+        port, proxy, flags = self.member.http_port, self.context("root"), self.cluster.etcdctl_flags
         token = {"Authorization": request(port, "POST", "/v1/login", '{"user":"root","password":"password"}',
                                           tls=proxy).json()["token"]}
         self.assertEqual(request(port, "GET", "/v1/kv/1", headers=token, tls=proxy).body, b"secret")
@@ -253,21 +253,21 @@ class TlsFiles(unittest.TestCase):
         self.member.settings["trusted-ca-file"] = None
         self.start_alone("--tls-min-version=TLS1.3")
         self.assertEqual([self.status(None), self.status("peer")], [200, 200])
-        self.assertEqual(request(self.member.client_port, "GET", "/v1/status").status, 400)
+        self.assertEqual(request(self.member.http_port, "GET", "/v1/status").status, 400)
         old = self.context(None)
         old.maximum_version = ssl.TLSVersion.TLSv1_2
         with self.assertRaises(ssl.SSLError):
-            request(self.member.client_port, "GET", "/v1/status", tls=old)
+            request(self.member.http_port, "GET", "/v1/status", tls=old)
         self.issue("server", "peer-ca", "IP:127.0.0.1")
         renewed = self.context(None, "peer-ca")
-        self.assertEqual(request(self.member.client_port, "GET", "/v1/status", tls=renewed).status, 200)
+        self.assertEqual(request(self.member.http_port, "GET", "/v1/status", tls=renewed).status, 200)
 
     def test_cipher_suites_and_the_maximum_version_apply_to_both_ports(self):
         self.cluster.flags = ["--tls-max-version=TLS1.2", "--cipher-suites=TLS_AES_128_GCM_SHA256,"
                               "TLS_RSA_WITH_3DES_EDE_CBC_SHA,TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305"]
         self.cluster.start()
-        for port, context in ((self.member.client_port, self.context("root")),
-                              (self.member.peer_port, self.context("peer", "peer-ca"))):
+        for port, context in ((self.member.http_port, self.context("root")),
+                              (self.member.raft_port, self.context("peer", "peer-ca"))):
             self.assertEqual(self.negotiate(port, context), "ECDHE-ECDSA-CHACHA20-POLY1305")
             context.set_ciphers("ALL:!CHACHA20")
             self.assertIsNone(self.negotiate(port, context))
@@ -275,9 +275,9 @@ class TlsFiles(unittest.TestCase):
     def test_a_list_of_tls13_suites_disables_tls12(self):
         self.start_alone("--cipher-suites=TLS_AES_256_GCM_SHA384")
         context = self.context("root")
-        self.assertEqual(self.negotiate(self.member.client_port, context), "TLS_AES_128_GCM_SHA256")
+        self.assertEqual(self.negotiate(self.member.http_port, context), "TLS_AES_128_GCM_SHA256")
         context.maximum_version = ssl.TLSVersion.TLSv1_2
-        self.assertIsNone(self.negotiate(self.member.client_port, context))
+        self.assertIsNone(self.negotiate(self.member.http_port, context))
 
     def test_peers_dial_with_their_client_certificate_and_need_an_allowed_common_name(self):
         self.issue("peer", "peer-ca", "IP:127.0.0.1", usage="serverAuth")
@@ -291,7 +291,7 @@ class TlsFiles(unittest.TestCase):
             self.issue("caller", ca, subject=subject)
             self.assertEqual(self.is_admitted_as_peer("caller"), admitted, subject)
         self.member.kill()
-        os.remove(self.member.log_path)
+        os.remove(self.member.log_path())
         self.member.start("--peer-cert-allowed-cn=dialer")
         wait_until("the rejection of the dialed peer", lambda: "none of the allowed" in self.member.log())
 
@@ -305,7 +305,7 @@ class TlsFiles(unittest.TestCase):
                                 ("DNS:b.kv.example,IP:10.0.0.2", False), (None, False)):
             self.issue("client", "ca", hosts, subject="/CN=a.kv.example")
             self.issue("caller", "peer-ca", hosts, subject="/CN=a.kv.example")
-            for port in (self.member.client_port, metrics):
+            for port in (self.member.http_port, metrics):
                 self.assertEqual(self.status("client", path="/livez", port=port), 200 if admitted else None, hosts)
             self.assertEqual(self.is_admitted_as_peer("caller"), admitted, hosts)
 
@@ -338,7 +338,7 @@ class TlsFiles(unittest.TestCase):
             self.assertRaises(OSError, self.get_in_session, context, session)
 
     def get_in_session(self, context, session):
-        with socket.create_connection(("127.0.0.1", self.member.client_port), DEADLINE_S) as plain, \
+        with socket.create_connection(("127.0.0.1", self.member.http_port), DEADLINE_S) as plain, \
                 context.wrap_socket(plain, server_hostname="127.0.0.1", session=session) as connection:
             connection.sendall(b"GET /livez HTTP/1.1\r\nHost: localhost\r\n\r\n")
             self.assertIn(b" 200 ", connection.recv(100))
@@ -357,7 +357,7 @@ class TlsFiles(unittest.TestCase):
         self.assertIn("peers are not authenticated", self.member.log())
         wait_until("the warning", lambda: "can be bypassed through the peer port" in self.member.log())
         self.assertNotIn("-certs", self.member.log())
-        certificate = ssl.get_server_certificate(("127.0.0.1", self.member.peer_port))
+        certificate = ssl.get_server_certificate(("127.0.0.1", self.member.raft_port))
         expires = [subprocess.run(["openssl", "x509", "-checkend", str(days * 86400)], input=certificate, text=True,
                                   capture_output=True, check=False).returncode for days in (1094, 1096)]
         self.assertEqual(expires, [0, 1])
@@ -388,7 +388,7 @@ class TlsFiles(unittest.TestCase):
                 ("--client-crl-file=f --listen-client-urls=http://127.0.0.1:1", "no effect on http")):
             self.assertEqual(self.member.start(*flags.split()).wait_exit(), 1, flags)
             self.assertIn(message, self.member.log())
-            os.remove(self.member.log_path)
+            os.remove(self.member.log_path())
 
     def test_graftd_node_stays_on_loopback_unless_peers_are_authenticated(self):
         for peer_flags in (["-peer-auto-tls"], ["-peer-cert-file=c", "-peer-key-file=k"]):
@@ -402,7 +402,7 @@ class TlsFiles(unittest.TestCase):
         self.assertIn("client traffic is not encrypted", self.member.log())
         self.assertIn("peer.crt expires in", self.member.log())
         wait_until("the finding", lambda: b"certificate of m0 expires" in run_graftd(
-            "client", "-endpoints", f"127.0.0.1:{self.member.client_port}", "status").stdout)
+            "client", "-endpoints", f"127.0.0.1:{self.member.http_port}", "status").stdout)
 
     def test_graftd_node_joins_with_tls_on_both_ports(self):
         self.start_nodes(self.files)
@@ -414,7 +414,7 @@ class TlsFiles(unittest.TestCase):
         flags = [f"-{flag}={self.files[flag]}" for flag in file_flags]
         for member in self.cluster.members:
             member.program = [graftd(), "node"]
-            member.launch(*flags, f"-id={member.name}", f"-haddr=127.0.0.1:{member.client_port}",
-                          f"-raddr=127.0.0.1:{member.peer_port}", f"-listen-metrics=127.0.0.1:{member.metrics_port}",
+            member.launch(*flags, f"-id={member.name}", f"-haddr=127.0.0.1:{member.http_port}",
+                          f"-raddr=127.0.0.1:{member.raft_port}", f"-listen-metrics=127.0.0.1:{member.metrics_port}",
                           member.directory).wait_ready()
-            flags.append(f"-join=127.0.0.1:{member.client_port}")
+            flags.append(f"-join=127.0.0.1:{member.http_port}")

@@ -3,38 +3,14 @@
 import json
 import os
 import pathlib
-import shutil
-import subprocess
 import time
 import unittest
 
-from harness import (EVENTS, Cluster, http_connection, request, run_client, run_graftd, serial,
+import pytest
+
+from e2e.security.users import PASSWORD, enable_auth, run_checked, status_of
+from harness import (EVENTS, Cluster, etcdctl, etcdctl_credentials, http_connection, request, run_client, run_graftd,
                      wait_until)
-
-PASSWORD = b"correct horse"
-
-
-def run_checked(cluster, arguments, stdin=b""):
-    """Runs a client command line as the admin, asserts success and returns its output."""
-    result = cluster.client(*arguments.split(), stdin=stdin)
-    assert result.returncode == 0, result.stderr
-    return result.stdout.decode().strip()
-
-
-def enable_auth(cluster):
-    """Enables authentication and returns the token of a user who may write keys with the prefix shop/."""
-    run_checked(cluster, "user set admin admin")
-    run_checked(cluster, "role set shop write=shop/")
-    return run_checked(cluster, "token new till -role shop")
-
-
-def status_of(node, token, method="PUT", path="/v1/kv/shop/a", **headers):
-    """Sends a request without a client certificate. Returns its status, or None if the connection fails."""
-    headers |= {"Authorization": "Bearer " + token} if token else {}
-    try:
-        return request(node.http_port, method, path, "", 8, headers, node.cluster.tls("anybody")).status
-    except OSError:
-        return None
 
 
 class Users(unittest.TestCase):
@@ -127,17 +103,14 @@ class Users(unittest.TestCase):
                 for secret in (PASSWORD, token.split(".")[1].encode()):
                     self.assertFalse(secret in file.read_bytes(), file)
 
-    @unittest.skipUnless(shutil.which("etcdctl"), "etcdctl is not installed: apt-get install etcd-client")
     def test_the_etcdctl_commands_of_the_etcd_authentication_guide_work(self):
         with Cluster(1, secure=True) as cluster:
-            def etcdctl(arguments):
-                directory = cluster.certs("admin")
-                certificate_flags = [] if "--user" in arguments else [
-                    f"--cert={directory}/tls.crt", f"--key={directory}/tls.key"]
-                return subprocess.run(
-                    ["etcdctl", f"--endpoints=https://{cluster.endpoints()}", f"--cacert={directory}/ca.crt",
-                     *certificate_flags, *arguments.split()], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                    stderr=subprocess.STDOUT, text=True, timeout=30, check=False).stdout
+            def output_of(arguments):
+                flags = etcdctl_credentials(cluster.certs("admin"))
+                if "--user" in arguments:
+                    flags = [f"--cacert={cluster.certs('admin/ca.crt')}"]
+                result = etcdctl(f"https://{cluster.endpoints()}", *flags, *arguments.split())
+                return result.stdout + result.stderr
 
             cluster.start()
             root, ann = "--user root:rootsecret ", "--user ann:annsecret "
@@ -156,19 +129,19 @@ class Users(unittest.TestCase):
                     (root + "role revoke-permission app --prefix app/", "revoked"),
                     (ann + "get app/a", "permission denied"), (root + "user revoke-role ann app", "revoked"),
                     (root + "role delete app", "deleted"), (root + "user delete ann", "deleted")):
-                self.assertIn(expected, etcdctl(arguments), arguments)
+                self.assertIn(expected, output_of(arguments), arguments)
             # Repeated logins share one token for each thread that serves HTTP.
             threads = 1 + int(os.environ["GRAFTD_HTTP_THREADS"])
             login = ("-certs", cluster.certs("anybody"), "-user", "root:rootsecret")
             tokens = run_client("-endpoints", cluster.endpoints(), *login, "token", "list")
             shared = tokens.stdout.count(b"root") - 1  # graftd client logs in with a token of its own.
             self.assertIn(shared, range(1, threads + 1), tokens)
-            self.assertIn("Authentication Disabled", etcdctl(root + "auth disable"))
-            self.assertIn("blue", etcdctl("get app/a"))
+            self.assertIn("Authentication Disabled", output_of(root + "auth disable"))
+            self.assertIn("blue", output_of("get app/a"))
             self.assertNotIn("root", run_checked(cluster, "token list"))
 
 
-@serial
+@pytest.mark.serial
 class Revocation(unittest.TestCase):
     def test_streams_end_within_a_second_on_every_member(self):
         watches = (("GET", "/v1/watch?key=shop/a", None, b"unauthenticated"),

@@ -9,7 +9,9 @@ import socket
 import time
 import unittest
 
-from harness import EVENTS, Cluster, Vizor, chaos, request, run_graftd, serial, wait_until
+import pytest
+
+from harness import EVENTS, Cluster, Vizor, chaos, request, run_graftd, wait_until
 
 
 def token(cluster, name, permission):
@@ -31,7 +33,7 @@ def search(vizor, secret, text):
 
 
 class VizorLogin(unittest.TestCase):
-    @serial
+    @pytest.mark.serial
     def test_a_token_grants_only_its_permission_until_it_is_revoked(self):
         with Cluster(1, secure=True) as cluster, Vizor(
                 cluster.directory, "serve", *cluster.credentials("vizor"), "-allow-chaos",
@@ -79,7 +81,7 @@ class VizorLogin(unittest.TestCase):
             print(f"  a revoked token's WebSocket ended after {elapsed * 1000:.0f} ms")
             self.assertLess(elapsed, 1)
 
-            log = pathlib.Path(vizor.stderr_path).read_text(encoding="utf-8")
+            log = pathlib.Path(vizor.log_path()).read_text(encoding="utf-8")
             self.assertIn('warning: no token allows logging in hint="run graftd vizor token', log)
             self.assertRegex(log, r"warning: audit: request denied who=viewer from=127.0.0.1:\d+ what=\"?/api/command")
             self.assertRegex(log, r'info: audit: request allowed who=commander from=127.0.0.1:\d+ what="chaos clear')

@@ -5,8 +5,7 @@ import itertools
 import json
 import unittest
 
-from dropin.etcd_cluster import EtcdCluster
-from harness import Cluster, SmallDisk, request, wait_until
+from harness import Cluster, EtcdCluster, SmallDisk, request, wait_until
 
 MIB = 1 << 20
 
@@ -57,7 +56,7 @@ class FullDisk(unittest.TestCase):
         for member in cluster.members:
             member.environment["GRAFTD_DISK_RESERVE"] = reserve
         disks = [self.enterContext(SmallDisk(member.directory, mebibytes * MIB)) for member in cluster.members]
-        member, ports = cluster.start().members[0], [member.client_port for member in cluster.members]
+        member, ports = cluster.start().members[0], [member.http_port for member in cluster.members]
         keys = self.fill_for_good(ports, disks, value_bytes, writers)
         self.assertIn("alarm:NOSPACE", member.output("alarm", "list"))
         if restarts:
@@ -96,10 +95,10 @@ class FullDisk(unittest.TestCase):
         member.environment["GRAFTD_DISK_RESERVE"] = "16MiB"
         disk = self.enterContext(SmallDisk(member.directory, 80 * MIB))
         cluster.start()
-        self.fill_for_good([member.client_port], [disk], 1, key_bytes=1000)
+        self.fill_for_good([member.http_port], [disk], 1, key_bytes=1000)
         member.output("compact", str(member.json("del", *keys)["header"]["revision"]))
-        wait_until("a write", lambda: request(member.client_port, "PUT", "/v1/kv/probe", "v").status == 200)
-        self.wait_writable([member.client_port])
+        wait_until("a write", lambda: request(member.http_port, "PUT", "/v1/kv/probe", "v").status == 200)
+        self.wait_writable([member.http_port])
 
     def test_there_is_room_to_store_the_names_of_all_deleted_keys(self):
         self.delete_long_names("--prefix", "")
@@ -114,11 +113,11 @@ class FullDisk(unittest.TestCase):
         member = cluster.start().members[0]
 
         def is_refused_by_the_large_member():
-            fill(member.client_port, 50_000, 8)
-            return "a majority of the voters" in request(member.client_port, "PUT", "/v1/kv/probe", "v").body.decode()
+            fill(member.http_port, 50_000, 8)
+            return "a majority of the voters" in request(member.http_port, "PUT", "/v1/kv/probe", "v").body.decode()
         wait_until("the refusal", is_refused_by_the_large_member, 60, 0.1)
         member.output("compact", str(member.json("del", "--prefix", "")["header"]["revision"]))
-        self.wait_writable([each.client_port for each in cluster.members])
+        self.wait_writable([each.http_port for each in cluster.members])
 
     def test_a_snapshot_that_does_not_fit_is_given_up_and_a_smaller_one_is_received(self):
         cluster = self.enterContext(Cluster(2, flags=["-snapshot-threshold", "1", "-trailing-logs", "1",

@@ -12,9 +12,9 @@ import threading
 import time
 import unittest
 
-from dropin.etcd_cluster import require_program
-from harness import Cluster, Connection, SmallDisk, graftd, request, serial, wait_until
-from migration.swap_cluster import fingerprint
+import pytest
+
+from harness import Cluster, Connection, SmallDisk, fingerprint, graftd, request, require_program, wait_until
 
 PREVIOUS_RELEASE = os.environ.get("GRAFTD_BEFORE") or graftd()
 WRITES_PER_S = 200
@@ -68,7 +68,7 @@ class Writers:
         return max(after - before for before, after in zip(times, times[1:]))
 
 
-@serial
+@pytest.mark.serial
 class UpgradeTest(unittest.TestCase):
     def rolling_restart(self, cluster, program):
         """Restarts the nodes one at a time with `program`, without treating the leader specially."""
@@ -174,7 +174,3 @@ class InterruptedUpgrade(unittest.TestCase):
         self.assertIn("has 64 MiB free", self.node.stderr())
         self.disk.fill(64 << 20)
         self.assert_upgrades()
-
-
-if __name__ == "__main__":
-    unittest.main()

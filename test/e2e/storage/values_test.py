@@ -1,6 +1,5 @@
 """Tests large values, which are read from disk: slow reads, damage, and limits on memory and descriptors."""
 
-import base64
 import concurrent.futures
 import contextlib
 import json
@@ -13,41 +12,11 @@ import subprocess
 import time
 import unittest
 
-from harness import SmallDisk, graftd, http_connection, is_sanitized, request, wait_until
-from migration.swap_cluster import GRAFTD, Client, SwapCluster, encode
+from e2e.storage.large_values import PREFIX, post, resume_watch, status
+from harness import GRAFTD, SmallDisk, SwapCluster, graftd, is_sanitized, request, wait_until
+from harness.gateway import Client, decoded
 
 MIB = 1 << 20
-PREFIX = {"key": b"v/", "range_end": b"v0"}
-
-
-def decoded(pairs):
-    return [(base64.b64decode(pair["key"]), base64.b64decode(pair["value"])) for pair in pairs]
-
-
-def status(member):
-    return request(member.client_port, "GET", "/v1/status").json()
-
-
-def post(member, path, **body):
-    return request(member.client_port, "POST", "/v3/" + path, encode(body), 60)
-
-
-def resume_watch(member, count):
-    """Returns the first `count` events, and asserts that no progress notification overtakes them."""
-    events = []
-    with contextlib.closing(http_connection(member.client_port, 60, None)) as connection:
-        create = {**PREFIX, "start_revision": 1, "progress_notify": True}
-        connection.request("POST", "/v3/watch", encode({"create_request": create}) + encode({"progress_request": {}}))
-        progress = 0
-        for line in connection.getresponse():
-            result = json.loads(line).get("result", {"created": True})
-            events += [event["kv"] for event in result.get("events", [])]
-            assert all(int(event["kv"]["mod_revision"]) > progress for event in result.get("events", []))
-            if "events" not in result and "created" not in result:
-                progress = int(result["header"]["revision"])
-            if len(events) >= count:
-                break
-    return decoded(events)
 
 
 class ValuesTest(unittest.TestCase):
@@ -118,8 +87,8 @@ class ColdReads(ValuesTest):
                                 ({"sort_target": "VALUE"}, sorted(pairs, key=lambda pair: pair[1]))):
             self.assertTrue(decoded(member.call("kv/range", **PREFIX, **order)["kvs"]) == expected, order)
         self.assertTrue(decoded([member.call("election/leader", name=b"v")["kv"]]) == pairs[:1])
-        self.assertTrue(request(member.client_port, "GET", "/v1/kv/v/0001").body == pairs[1][1])
-        self.assertEqual(request(member.client_port, "GET", "/v1/history?prefix=v/").status, 200)
+        self.assertTrue(request(member.http_port, "GET", "/v1/kv/v/0001").body == pairs[1][1])
+        self.assertEqual(request(member.http_port, "GET", "/v1/history?prefix=v/").status, 200)
         updated = member.call("kv/put", key=b"v/0000", ignore_value=True, prev_kv=True)
         self.assertTrue(decoded([updated["prev_kv"]]) == pairs[:1])
         self.wait_saved()
@@ -191,7 +160,7 @@ class Limits(ValuesTest):
                 reader = readers.enter_context(socket.socket())
                 reader.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
                 with contextlib.suppress(OSError):
-                    reader.connect(("127.0.0.1", member.client_port))
+                    reader.connect(("127.0.0.1", member.http_port))
                     reader.sendall(b"GET /v1/kv/v/0000 HTTP/1.1\r\nHost: localhost\r\n\r\n" * 8)
             member.probe("/livez")
             self.assertLess(len(os.listdir(f"/proc/{member.process.pid}/fd")), 900 - 300)
@@ -202,7 +171,7 @@ class Limits(ValuesTest):
         self.cluster.run(GRAFTD)
         for batch in range(100):
             pairs = {f"{batch}-{number}": "x" * 500 for number in range(1000)}
-            self.assertEqual(request(member.client_port, "POST", "/key", json.dumps(pairs)).status, 200)
+            self.assertEqual(request(member.http_port, "POST", "/key", json.dumps(pairs)).status, 200)
         self.wait_saved()
         self.follow_memory_advice(member, lambda advice: self.assertIn(advice, member.check()[1]))
 

@@ -7,8 +7,7 @@ import signal
 import time
 import unittest
 
-from dropin.etcd_cluster import EtcdCluster
-from harness import Cluster, Vizor, request, run_client, wait_until
+from harness import Cluster, EtcdCluster, Vizor, request, run_client, wait_until
 
 
 class Attach(unittest.TestCase):
@@ -95,7 +94,7 @@ class Attach(unittest.TestCase):
             member = cluster.start().members[0]
             endpoints = ("--endpoints", member.client_url)
             for number in (17, 0x17):
-                request(member.client_port, "POST", f"/v1/leases?ttl=1h&id={number}")
+                request(member.http_port, "POST", f"/v1/leases?ttl=1h&id={number}")
             refused = run_client(*endpoints, "lease", "revoke", "17")
             converted = re.search(r"printf (\S+)", refused.stderr.decode())[1] % 17
             run_client(*endpoints, "put", "-lease", converted, "a", "1").check_returncode()

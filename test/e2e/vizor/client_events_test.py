@@ -5,7 +5,7 @@ import subprocess
 import tempfile
 import unittest
 
-from client_test import Server
+from e2e.cli.fake_node import Server
 from harness import Cluster, Ports, Vizor, clean_environment, graftd, run_client, wait_until
 
 
@@ -94,7 +94,3 @@ class ClientEvents(unittest.TestCase):
         invalid = run_client("-vizor", "ftp://nowhere", "get", "k")
         self.assertEqual(invalid.returncode, 2)
         self.assertIn(b"is not a vizor URL", invalid.stderr)
-
-
-if __name__ == "__main__":
-    unittest.main()

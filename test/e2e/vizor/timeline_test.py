@@ -4,8 +4,10 @@ import json
 import time
 import unittest
 
-from dropin.sabotage import flip_in_memory
-from harness import Cluster, Vizor, chaos, is_sanitized, serial, wait_until
+import pytest
+
+from harness import Cluster, Vizor, chaos, is_sanitized, wait_until
+from harness.sabotage import flip_in_memory
 
 
 def plain_text(parts):
@@ -36,7 +38,7 @@ class IncidentTimeline(unittest.TestCase):
     def status_line(self):
         return self.cluster.client("status").stdout.decode().strip().splitlines()[-1]
 
-    @serial
+    @pytest.mark.serial
     def test_a_killed_leader_is_reported_within_a_second(self):
         old = self.cluster.wait_leader()
         wait_until("a healthy cluster",

@@ -1,12 +1,13 @@
 """Helpers for vizor's load tests: a web UI client without a browser, and an event sender."""
 
-import http.client
 import json
 import os
 import socket
 import struct
 import threading
 import time
+
+from harness import http_connection
 
 # Overrides the duration of the load tests; 0 selects each test's default.
 SECONDS = float(os.environ.get("GRAFTD_LIVE_SECONDS", "0"))
@@ -168,7 +169,7 @@ class EventSender:
     BODY_BYTES = 64 << 10  # The batch size of a node.
 
     def __init__(self, port, node):
-        self.http = http.client.HTTPConnection("127.0.0.1", port, timeout=30)
+        self.http = http_connection(port, 30)
         self.node = node
         self.number = 0
         self.last_us = 0

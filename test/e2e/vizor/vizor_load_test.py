@@ -11,8 +11,10 @@ import tempfile
 import time
 import unittest
 
-from harness import Cluster, Vizor, serial, simulate, wait_until
-from ui_clients import SECONDS, UiClient, EventSender, cpu_s, load_average, percentile, resident_bytes
+import pytest
+
+from e2e.vizor.ui_clients import SECONDS, EventSender, UiClient, cpu_s, load_average, percentile, resident_bytes
+from harness import Cluster, Vizor, simulate, wait_until
 
 RATE = 5000
 measured = unittest.skipUnless(SECONDS or os.environ.get("GRAFTD_GOALS") == "1",
@@ -51,7 +53,7 @@ class LoadTest(unittest.TestCase):
         self.assertEqual(counters["events"], sent)
 
 
-@serial
+@pytest.mark.serial
 class SlowClient(LoadTest):
     @measured
     def test_a_client_that_stops_reading_does_not_delay_others(self):
@@ -111,7 +113,7 @@ class SlowClient(LoadTest):
         self.assertEqual(slow.events + slow.skipped, 75_001)
 
 
-@serial
+@pytest.mark.serial
 class Burst(LoadTest):
     def test_a_burst_of_events_is_not_lost(self):
         count = 100_000
@@ -143,7 +145,7 @@ class Burst(LoadTest):
               f"skipped {client.skipped}; {load_average()}")
 
 
-@serial
+@pytest.mark.serial
 class WriteRate(LoadTest):
     WRITES = 500
 
@@ -171,7 +173,7 @@ class WriteRate(LoadTest):
         self.assertGreater(seen["events"], attached["writes"]["count"])
 
 
-@serial
+@pytest.mark.serial
 class Memory(LoadTest):
     EVENT_LOG_CAPACITY = 1_000_000  # The number of events that vizor retains.
     # The size limit of a retained, packed event, excluding the UI clients and their buffers.
@@ -205,7 +207,7 @@ class Memory(LoadTest):
         self.assertLess(slope, bound)
 
 
-@serial
+@pytest.mark.serial
 class ViolationLatency(LoadTest):
     TRIES = 20
 
@@ -254,7 +256,3 @@ class ViolationLatency(LoadTest):
     @staticmethod
     def verdict(vizor):
         return vizor.get_json("/api/checks")["verdict"]
-
-
-if __name__ == "__main__":
-    unittest.main()
