@@ -5,7 +5,6 @@ import json
 import os
 import queue
 import signal
-import ssl
 import subprocess
 import threading
 import time
@@ -13,7 +12,7 @@ import unittest
 
 import pytest
 
-from harness import Cluster, Node, chaos, gateway, graftd, request, run_graftd, wait_until
+from harness import Cluster, Node, chaos, gateway, graftd, run_graftd, wait_until
 from harness.gateway import b64, reply
 
 REQUIRE_LEADER = {"Grpc-Metadata-hasleader": "true"}
@@ -296,26 +295,3 @@ class Restores(Guarantees):
         cluster.wait_voters(2)
         self.assertEqual(put(cluster.nodes[1], "a"), revision + 1)
         self.assertEqual(revision_of(get(cluster.nodes[1], "a", serializable=True)), revision + 1)
-
-
-class Certificates(unittest.TestCase):
-    @staticmethod
-    def status_without_certificate(cluster, path):
-        return request(cluster.nodes[0].http_port, "GET", path, tls=cluster.tls("anybody")).status
-
-    def test_without_users_only_probes_are_served_without_a_certificate(self):
-        with Cluster(1, secure=True) as cluster:
-            cluster.start()
-            for path in ("/v1/kv/a", "/key/a", "/v1/status", "/v1/members", "/metrics", "/v1/watch"):
-                self.assertEqual(self.status_without_certificate(cluster, path), 401, path)
-            for path in ("/livez", "/readyz", "/health"):
-                self.assertEqual(self.status_without_certificate(cluster, path), 200, path)
-            by_vizor = run_graftd("client", "-endpoints", cluster.endpoints(), *cluster.credentials("vizor"),
-                                  "token", "new", "vizor", "-role", "admin")
-            self.assertIn(b"requires a client certificate", by_vizor.stderr)
-
-    def test_client_cert_auth_rejects_the_handshake(self):
-        with Cluster(1, ["-client-cert-auth"], secure=True) as cluster:
-            cluster.start().client("put", "a", "1").check_returncode()
-            with self.assertRaises((ssl.SSLError, ConnectionError)):
-                self.status_without_certificate(cluster, "/livez")

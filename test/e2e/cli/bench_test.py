@@ -1,0 +1,26 @@
+"""Tests `graftd client bench`."""
+
+import signal
+import subprocess
+import unittest
+
+from harness import Cluster, clean_environment, graftd, wait_until
+
+
+class Bench(unittest.TestCase):
+    def test_an_interrupt_during_warm_up_deletes_the_benchmark_keys(self):
+        with Cluster(1) as cluster:
+            cluster.start()
+            node = cluster.nodes[0]
+            node.put("user", "kj")
+            bench = subprocess.Popen(
+                [graftd(), "client", "-endpoints", cluster.endpoints(), "bench", "-warm-up", "60s"],
+                stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
+                env=clean_environment())
+            with bench:
+                wait_until("keys", lambda: node.status()["keys"] > 100)
+                bench.send_signal(signal.SIGINT)
+                stderr = bench.communicate(timeout=30)[1]
+            self.assertEqual(node.status()["keys"], 1)
+            self.assertEqual(stderr.count(b"\n"), 2, "progress must be printed only to a terminal")
+            self.assertIn(b"the benchmark ended before anything was measured", stderr)
