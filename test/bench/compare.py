@@ -17,11 +17,11 @@ import sys
 import tempfile
 
 from bench import workloads
-from bench.clusters import PROGRAM, EtcdMembers
+from bench.clusters import ComparedCluster
+from harness import graftd, real_etcd
 from harness.objects import GIB, parse_size
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-ETCD = os.environ.get("ETCD", "etcd")
 GO_LIBRARIES = "/usr/share/gocode"  # The GOPATH of Debian's Go library packages.
 CLOUD_DISK_LATENCY_MS = 2
 CLOUD_DISK_MIB_PER_S = 125
@@ -63,9 +63,9 @@ class Comparison:
     def __init__(self, options, directory):
         self.options = options
         self.directory = directory  # Holds the tools and the certificates.
-        self.commands = {"graftd": [PROGRAM, "etcd"], "etcd": [ETCD]}
+        self.commands = {"graftd": [graftd(), "etcd"], "etcd": [real_etcd()]}
         if options.before:
-            self.commands["before"] = [options.before, "etcd"]
+            self.commands["before"] = [os.path.abspath(options.before), "etcd"]
         # Maps a measurement, a TLS mode and a system to the result of each round.
         self.results = collections.defaultdict(lambda: collections.defaultdict(list))
         self.problems = []
@@ -85,8 +85,8 @@ class Comparison:
         if scenario.has_cloud_disk:
             command = [os.path.join(self.directory, "cloud_disk"), str(CLOUD_DISK_LATENCY_MS),
                        str(CLOUD_DISK_MIB_PER_S), *command]
-        return EtcdMembers(system, command, self.directory if tls == "mutual" else None, scenario.variables,
-                           scenario.distance_ms)
+        return ComparedCluster(system, command, self.directory if tls == "mutual" else None, scenario.variables,
+                               scenario.distance_ms)
 
     def run_round(self, scenario, names, system, tls):
         """Runs workloads on a new cluster. A failure is recorded, so that the other results are not lost."""
@@ -94,7 +94,7 @@ class Comparison:
         run = workloads.Run(cluster, os.path.join(self.directory, "load"), self.options)
         try:
             with cluster:
-                cluster.settle()
+                cluster.start().settle()
                 term = cluster.term()
                 for name in names:
                     for measurement, result in scenario.workloads[name](run):
@@ -125,7 +125,7 @@ class Comparison:
 
 def describe_conditions(options):
     versions = [subprocess.check_output([program, "--version"], text=True).splitlines()[0].replace(" Version:", "")
-                for program in (PROGRAM, ETCD)]
+                for program in (graftd(), real_etcd())]
     return (f"{' and '.join(versions)} on {len(os.sched_getaffinity(0))} cores, {datetime.date.today()}, "
             f"with {options.rounds} × {options.seconds:g} s per timed workload.")
 

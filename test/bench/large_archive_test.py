@@ -16,7 +16,6 @@ import hashlib
 import os
 import pathlib
 import random
-import re
 import resource
 import shutil
 import sys
@@ -24,7 +23,6 @@ import time
 import uuid
 import zlib
 
-from bench.clusters import cpu_s_of
 from harness import ETCD, GRAFTD, Ports, SwapCluster, request, wait_until
 from harness.archive import Archive, json_lines, output, revision_of
 from harness.grpc_client import GrpcConnection
@@ -151,11 +149,6 @@ def measure_reads(archive, days):
     measure("verify", "archive", "verify", archive.path)
 
 
-def memory_of(archive, name):
-    status = pathlib.Path(f"/proc/{archive.process.pid}/status").read_text()
-    return int(re.search(rf"{name}:\s+(\d+)", status)[1]) << 10
-
-
 def measure_memory(source, archives):
     """Yields the aims that are missed. Each archiver saves three bases, and so compares two."""
     peaks = []
@@ -164,8 +157,8 @@ def measure_memory(source, archives):
         goal = len(archive.bases()) + 3
         archive.start("-keep", "1000h", "-base-interval", "1s")
         archive.wait("three bases", lambda: len(archive.bases()) >= goal, 300)
-        peaks.append(memory_of(archive, "VmHWM"))
-        print(f"archiver with {len(archive.files()):,} files: {memory_of(archive, 'VmRSS') / MIB:.0f} MiB, "
+        peaks.append(archive.memory_bytes("VmHWM"))
+        print(f"archiver with {len(archive.files()):,} files: {archive.memory_bytes('VmRSS') / MIB:.0f} MiB, "
               f"at most {peaks[-1] / MIB:.0f} MiB", flush=True)
         archive.stop()
     if max(peaks) - min(peaks) > MEMORY_GROWTH_MAX:
@@ -207,8 +200,8 @@ def measure_rate(stack, program, write, seconds):
                request(port, "GET", "/metrics").body.decode(), 300, 0.1)
     lag_s, rate = time.monotonic() - end, changes / (end - begin)
     print(f"{program}: {rate:,.0f} changes per second for {end - begin:.0f} s; the last was archived {lag_s:.1f} s "
-          f"later; the archiver used {cpu_s_of(archive.process.pid):.1f} CPU s and at most "
-          f"{memory_of(archive, 'VmHWM') / MIB:.0f} MiB", flush=True)
+          f"later; the archiver used {archive.cpu_s():.1f} CPU s and at most "
+          f"{archive.memory_bytes('VmHWM') / MIB:.0f} MiB", flush=True)
     archive.stop().verify()
     assert len(archive.spans()) == 1, archive.log()
     if rate < 0.95 * RATE:

@@ -13,15 +13,14 @@ import contextlib
 import itertools
 import os
 import shutil
-import signal
 import subprocess
 import sys
 import tempfile
 import threading
 import time
 
-from bench.clusters import PROGRAM, START_TIMEOUT_S, Graftd, request_json
-from harness import objects, wait_until
+from bench.clusters import START_TIMEOUT_S, LargeCluster, disk_bytes
+from harness import graftd, objects, wait_until
 from harness.objects import GIB, MIB, Client, Objects
 
 UPDATE_PAUSE_S = 0.01
@@ -29,7 +28,7 @@ SAMPLE = 20  # A sampled verification reads one page in this many.
 
 
 def make_cluster(size, count=3):
-    return Graftd(PROGRAM, *Graftd.large_store_flags(size * 3 // 2 + GIB), count=count)
+    return LargeCluster(count, size * 3 // 2 + GIB)
 
 
 @contextlib.contextmanager
@@ -41,7 +40,7 @@ def step(name):
 
 
 def write_without_errors(cluster, store, numbers):
-    errors = store.write_all([cluster.http[cluster.leader()]], numbers)
+    errors = store.write_all([cluster.leader().http_port], numbers)
     assert not errors, f"a healthy cluster rejected writes: {errors}"
 
 
@@ -60,7 +59,8 @@ def steady_updates(cluster, store):
         while not stop.wait(UPDATE_PAUSE_S):
             update(client)
 
-    with Client(cluster.http) as client, concurrent.futures.ThreadPoolExecutor(1) as pool:
+    ports = [node.http_port for node in cluster.nodes]
+    with Client(ports) as client, concurrent.futures.ThreadPoolExecutor(1) as pool:
         update(client)
         updater = pool.submit(update_until_stopped, client)
         try:
@@ -76,47 +76,47 @@ def steady_updates(cluster, store):
 def check_state_hashes(cluster):
     """Waits until all nodes have applied the same entries, and compares their state hashes."""
     def at_same_index():
-        statuses = [request_json(f"http://{cluster.endpoint(node)}/v1/status", timeout=30)
-                    for node in range(len(cluster.http))]
+        statuses = [node.request("GET", "/v1/status", timeout=30).json() for node in cluster.nodes]
         return len({status["applied_index"] for status in statuses}) == 1 and statuses
     statuses = wait_until("equal applied indexes", at_same_index, START_TIMEOUT_S, 0.1)
     hashes = {status["state_hash"] for status in statuses}
     assert len(hashes) == 1, f"the state hashes differ at index {statuses[0]['applied_index']}: {hashes}"
-    heaps = " / ".join(f"{cluster.memory_bytes(node, 'RssAnon') / MIB:,.0f}" for node in cluster.running())
+    heaps = " / ".join(f"{node.memory_bytes('RssAnon') / MIB:,.0f}" for node in cluster.alive())
     print(f"  all nodes have the state hash {hashes.pop()}; heap {heaps} MiB")
 
 
 def kill_leader(cluster):
     leader = cluster.leader()
-    cluster.kill(leader, signal.SIGKILL)
+    leader.kill()
     cluster.leader()
-    cluster.start(leader)
+    cluster.start_node(leader)
     return leader
 
 
 def restart_follower(cluster):
     node = cluster.followers()[0]
-    cluster.restart(node, signal.SIGTERM)
+    node.terminate(START_TIMEOUT_S)
+    cluster.start_node(node)
     return node
 
 
 def replace_member(cluster):
     node = cluster.followers()[-1]  # Never node 0, which has no -join and would bootstrap a new cluster.
-    cluster.kill(node, signal.SIGKILL)
-    shutil.rmtree(cluster.data(node))
-    cluster.start(node)
-    cluster.wait_for_voters()
+    node.kill()
+    shutil.rmtree(node.directory)
+    cluster.start_node(node)
+    cluster.wait_voters(len(cluster.nodes), START_TIMEOUT_S)
     return node
 
 
 def run_graftd(*arguments):
-    subprocess.run([PROGRAM, *arguments], stdout=subprocess.DEVNULL, check=True)
+    subprocess.run([graftd(), *arguments], stdout=subprocess.DEVNULL, check=True)
 
 
 def check_cluster(size, backup):
     store = Objects()
     with make_cluster(size) as cluster:
-        cluster.wait_for_voters()
+        cluster.start()
         with step(f"three nodes: writing {size / MIB:,.0f} MiB, one third of it history"):
             write_without_errors(cluster, store, store.grow(size * 2 // 3))
             loaded = store.frozen()
@@ -129,20 +129,20 @@ def check_cluster(size, backup):
                 with steady_updates(cluster, store):
                     node = fault(cluster)
                 check_state_hashes(cluster)
-            with step(f"verifying the objects and the history of node{node}"):
-                store.verify(cluster.http[node], every=SAMPLE)
-                loaded.verify(cluster.http[node], at_own_revision=True, every=every)
+            with step(f"verifying the objects and the history of {node}"):
+                store.verify(node.http_port, every=SAMPLE)
+                loaded.verify(node.http_port, at_own_revision=True, every=every)
         with step("saving a backup"):
-            run_graftd("client", "-endpoints", cluster.endpoint(cluster.leader()), "snapshot", "save", backup)
+            run_graftd("client", "-endpoints", cluster.leader().client_address, "snapshot", "save", backup)
     restored = make_cluster(size)
     with step(f"restoring the backup of {os.path.getsize(backup) / MIB:,.0f} MiB"):
-        run_graftd("restore", "-id", "node0", backup, restored.data(0))
+        run_graftd("restore", "-id", "node0", backup, restored.nodes[0].directory)
         os.unlink(backup)
     with step("starting three nodes from the restored one, and verifying every object"), restored:
-        restored.wait_for_voters()
+        restored.start()
         check_state_hashes(restored)
         # A restored cluster has a new hash key, so its state hash cannot be compared with the old one.
-        store.verify(restored.http[2])
+        store.verify(restored.nodes[2].http_port)
 
 
 def measure_node(sizes):
@@ -151,15 +151,17 @@ def measure_node(sizes):
     lines = ["| Keys and values | Keys | Heap | Peak resident memory | Heap after a restart | Disk space "
              "| Restart after SIGKILL |", "|---:|---:|---:|---:|---:|---:|---:|"]
     with make_cluster(max(sizes), count=1) as cluster:
+        node = cluster.start().nodes[0]
         for size in sorted(sizes):
             with step(f"one node: growing to {size / MIB:,.0f} MiB and restarting"):
                 write_without_errors(cluster, store, store.grow(size))
                 cluster.settle()
-                figures = [cluster.memory_bytes(0, "RssAnon"), cluster.memory_bytes(0, "VmHWM")]
-                disk_bytes = cluster.disk_bytes()
-                seconds = cluster.restart(0, signal.SIGKILL)
-                figures += [cluster.memory_bytes(0, "RssAnon"), disk_bytes]
-                store.verify(cluster.http[0], every=SAMPLE)
+                figures = [node.memory_bytes("RssAnon"), node.memory_bytes("VmHWM")]
+                disk_space = disk_bytes(node)
+                node.kill()
+                seconds = cluster.start_node(node)
+                figures += [node.memory_bytes("RssAnon"), disk_space]
+                store.verify(node.http_port, every=SAMPLE)
                 cells = [f"{objects.stored_bytes(store.numbers) / MIB:,.0f} MiB", f"{len(store.numbers):,}",
                          *(f"{figure / MIB:,.0f} MiB" for figure in figures), f"{seconds:.1f} s"]
                 lines.append(f"| {' | '.join(cells)} |")

@@ -10,12 +10,11 @@ import json
 import math
 import os
 import re
-import signal
 import subprocess
 import time
-import urllib.request
 
-from harness import objects
+from bench.clusters import START_TIMEOUT_S, drop_page_cache, wait_for_reads
+from harness import http_addresses, objects
 from harness.objects import GIB, MIB
 
 SMALL_VALUE_BYTES = 256
@@ -41,7 +40,7 @@ class Run:
     def load(self, workload, nodes=None, **flags):
         """Runs a workload of load/workloads.go against `nodes`, by default all, and returns its report."""
         nodes = nodes or [self.cluster.leader(), *self.cluster.followers()]
-        flags = {"endpoints": ",".join(map(self.cluster.endpoint, nodes)),
+        flags = {"endpoints": http_addresses(nodes),
                  "duration": f"{self.options.seconds}s", **flags}
         if self.cluster.certificates:
             flags["certificate"] = os.path.join(self.cluster.certificates, "tls")
@@ -68,10 +67,10 @@ def resume(run):
     quiet_objects = {"prefix": "/quiet/", "objects": RESUMED_WATCHES}
     run.load("create", **quiet_objects, value_bytes=16)
     run.cluster.settle()
-    follower = run.cluster.followers()[:1]
-    before = run.cluster.cpu_s(follower)
-    run.load("resume", follower, **quiet_objects, connections=1)
-    yield f"{RESUMED_WATCHES:,} resumed prefix watches, CPU time (s)", run.cluster.cpu_s(follower) - before
+    follower = run.cluster.followers()[0]
+    before = follower.cpu_s()
+    run.load("resume", [follower], **quiet_objects, connections=1)
+    yield f"{RESUMED_WATCHES:,} resumed prefix watches, CPU time (s)", follower.cpu_s() - before
 
 
 def run_updates(run):
@@ -90,21 +89,21 @@ def raft_thread(run):
 
 def graftd_raft_thread_s(run, leader):
     """Runs the updates, and returns the CPU time of the leader's Raft thread and the report."""
-    before = run.cluster.loop_cpu_s(leader)
+    before = leader.cpu_s(only_main_thread=True)
     report = run_updates(run)
-    return run.cluster.loop_cpu_s(leader) - before, report
+    return leader.cpu_s(only_main_thread=True) - before, report
 
 
 def etcd_apply_loop_s(run, leader):
     """Like graftd_raft_thread_s(). The apply loop is a goroutine, so only etcd's profiler can time it."""
     cluster = run.cluster
-    url = f"{cluster.url(cluster.http[leader])}/debug/pprof/profile?seconds={math.ceil(run.options.seconds) + 2}"
+    url = f"/debug/pprof/profile?seconds={math.ceil(run.options.seconds) + 2}"
     path = os.path.join(cluster.directory, "profile")
     with concurrent.futures.ThreadPoolExecutor(1) as pool, open(path, "wb") as file:
-        response = pool.submit(urllib.request.urlopen, url, timeout=LOAD_TIMEOUT_S, context=cluster.tls)
+        response = pool.submit(leader.request, "GET", url, timeout=LOAD_TIMEOUT_S)
         time.sleep(0.5)  # The profiler does not confirm that it has started.
         report = run_updates(run)
-        file.write(response.result().read())
+        file.write(response.result().body)
     summary = subprocess.check_output(["go", "tool", "pprof", "-top", "-unit=ms", "-nodefraction=0",
                                        "-symbolize=none", f"-focus={ETCD_APPLY_FUNCTION}", path], text=True)
     return float(re.search(r"accounting for ([\d.]+)", summary)[1]) / 1000, report
@@ -126,7 +125,7 @@ def small_requests(run):
 def distant(run):
     small_objects = {"objects": 1000, "value_bytes": SMALL_VALUE_BYTES}
     run.load("create", **small_objects)
-    for place, node in (("the leader", run.cluster.leader()), ("that member", run.cluster.DISTANT)):
+    for place, node in (("the leader", run.cluster.leader()), ("that member", run.cluster.distant)):
         for workload in ("get", "put"):
             report = run.load(workload, [node], **small_objects, clients=1, connections=1)
             yield f"one member {DISTANCE_MS} ms away: {workload} on {place}, p50 (ms)", report["p50"]
@@ -134,18 +133,18 @@ def distant(run):
 
 def fill(run, label, **flags):
     """Creates --size of objects, and yields the rate and the bytes that a member writes for them."""
-    before = sum(run.cluster.written_bytes())
+    before = run.cluster.written_bytes()
     report = run.load("create", objects=run.object_count, **flags)
     seconds = report["count"] / report["rate"]
     yield f"{label} (MiB/s)", report["value_bytes"] / MIB / seconds
     run.cluster.settle()
-    per_member = (sum(run.cluster.written_bytes()) - before) / len(run.cluster.running())
+    per_member = (run.cluster.written_bytes() - before) / len(run.cluster.alive())
     yield f"{label}, bytes written to disk per byte of value", per_member / report["value_bytes"]
 
 
 def load(run):
     yield from fill(run, f"load of {run.size_text}")
-    heap = max(run.cluster.memory_bytes(node, "RssAnon") for node in run.cluster.running())
+    heap = max(node.memory_bytes("RssAnon") for node in run.cluster.alive())
     yield f"heap after the load of {run.size_text} (MiB)", heap / MIB
 
 
@@ -157,17 +156,17 @@ def replace(run):
     follower = run.cluster.followers()[0]
     run.cluster.remove_and_add(follower)
     begin = time.monotonic()
-    run.cluster.start(follower)
+    wait_for_reads(follower.start())
     yield f"replacing a member at {run.size_text} (s)", time.monotonic() - begin
 
 
 def cold(run):
     follower = run.cluster.followers()[0]
     run.cluster.settle()
-    run.cluster.kill(follower, signal.SIGTERM)
-    run.cluster.drop_page_cache(follower)
+    follower.terminate(START_TIMEOUT_S)
+    drop_page_cache(follower)
     begin = time.monotonic()
-    run.cluster.start(follower)
+    wait_for_reads(follower.start())
     yield f"cold start at {run.size_text} (s)", time.monotonic() - begin
     report = run.load("list", [follower], clients=1, connections=1)
     yield f"first list of {run.size_text} after a cold start (s)", report["count"] / report["rate"]

@@ -72,9 +72,6 @@ class Store(EtcdCluster):
     def start(self):
         self.member.start().wait_ready("/health")
 
-    def endpoints(self):
-        return f"127.0.0.1:{self.member.http_port}"
-
     def revision(self):
         return self.member.json("get", "none")["header"]["revision"]
 

@@ -8,7 +8,7 @@ import urllib.parse
 from harness.http_client import tls_context
 from harness.programs import graftd, run_client, run_graftd
 from harness.server import BaseCluster, Server
-from harness.waiting import wait_until
+from harness.waiting import DEADLINE_S, wait_until
 
 # Flags that make a node write its events to stdout, which is saved in Node.log_path("out").
 EVENTS = ("-events", "-")
@@ -133,9 +133,9 @@ class Cluster(BaseCluster):
                 continue
         return []
 
-    def wait_voters(self, count):
+    def wait_voters(self, count, deadline_s=DEADLINE_S):
         wait_until(f"{count} voters", lambda: count == sum(
-            member["role"] == "voter" for member in self.members()))
+            member["role"] == "voter" for member in self.members()), deadline_s)
 
     def kill_leaders(self, times, every_s):
         """Repeats `times` times: waits `every_s`, kills the leader and restarts it after the election."""

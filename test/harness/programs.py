@@ -85,7 +85,7 @@ def require_program(name):
     path = shutil.which(name)
     if path is None:
         raise unittest.SkipTest(f"needs {name}")
-    return path
+    return os.path.abspath(path)
 
 
 def real_etcd():

@@ -73,10 +73,6 @@ class Member(Node):
         self.store = None
         self.start_s = 0
 
-    def cpu_s(self):
-        fields = pathlib.Path(f"/proc/{self.process.pid}/stat").read_text(encoding="ascii").split()
-        return (int(fields[13]) + int(fields[14])) / os.sysconf("SC_CLK_TCK")
-
     def runnable_s(self):
         """Returns the time that the member and this test have spent on a CPU or waiting for one."""
         total = 0
