@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Tests how test/run.py counts test cases and ends its jobs."""
 
 import os

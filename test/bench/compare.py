@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Benchmarks three members of `graftd etcd` against three of etcd over gRPC, and prints a Markdown table.
 
 GRAFTD names the graftd binary (default: the release build), and ETCD the etcd binary (default: etcd).

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Forwards TCP connections on loopback, and delays both directions. Unlike netem, it needs no privileges.
 
 Usage: distance.py PORT TARGET_PORT DELAY_MS

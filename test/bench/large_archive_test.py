@@ -1,15 +1,13 @@
-#!/usr/bin/env python3
 """Measures the aims of `graftd archive` at the size of a week of 100 Kubernetes nodes, and fails if one is missed.
 
   * Over seven million changes in 60,480 segments, the history of one key takes under ten seconds.
   * The archiver's memory hardly depends on how much history its directory has.
   * The archiver keeps up with 5,000 changes per second.
 
-This script writes the week's segments itself, in the format of store/archive/segment.cpp, and `graftd archive verify`
+This test writes the week's segments itself, in the format of store/archive/segment.cpp, and `graftd archive verify`
 checks them. It needs about 2 GB in TMPDIR. Uses the graftd binary in $GRAFTD or build/release, and the etcd in $ETCD.
 """
 
-import argparse
 import contextlib
 import datetime
 import hashlib
@@ -18,7 +16,6 @@ import pathlib
 import random
 import resource
 import shutil
-import sys
 import time
 import uuid
 import zlib
@@ -210,11 +207,7 @@ def measure_rate(stack, program, write, seconds):
         yield f"the archiver was {lag_s:.1f} s behind {program}"
 
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--days", type=int, default=7, help="the days of history (default: 7)")
-    parser.add_argument("--seconds", type=int, default=30, help="the duration of each load (default: 30)")
-    options = parser.parse_args()
+def test_a_large_archive_meets_its_aims(options):
     with SwapCluster(1) as cluster, contextlib.ExitStack() as stack:
         source = cluster.run(GRAFTD)
         week, empty = (Archive(os.path.join(cluster.directory, name), source.client_url) for name in ("week", "empty"))
@@ -224,10 +217,5 @@ def main():
         missed = [*measure_reads(week, options.days), *measure_memory(source, (empty, week))]
     for program, write in ((GRAFTD, write_puts), (ETCD, write_transactions)):
         with contextlib.ExitStack() as stack:
-            missed += measure_rate(stack, program, write, options.seconds)
-    print("\n".join(f"large-archive: missed: {aim}" for aim in missed) or "large-archive: passed")
-    return 1 if missed else 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+            missed += measure_rate(stack, program, write, options.load_seconds)
+    assert not missed, "\n".join(missed)

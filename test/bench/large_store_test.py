@@ -1,20 +1,16 @@
-#!/usr/bin/env python3
 """Tests graftd with gigabytes of data, and measures memory, disk space and restart time by size.
 
 Three nodes hold --cluster-size, one third of it history, through a leader kill, a restart, the
 replacement of a member, and a backup and restore. Then one node alone grows through --node-sizes.
 At most three nodes run at a time. The defaults need about 25 GB in TMPDIR.
-Uses the graftd binary in $GRAFTD or build/release.
 """
 
-import argparse
 import concurrent.futures
 import contextlib
 import itertools
 import os
 import shutil
 import subprocess
-import sys
 import tempfile
 import threading
 import time
@@ -169,23 +165,10 @@ def measure_node(sizes):
     return "\n".join(lines)
 
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--cluster-size", type=objects.parse_size, default="3GiB", metavar="SIZE",
-                        help="data and history of the three nodes (default: %(default)s)")
-    parser.add_argument("--node-sizes", type=lambda text: list(map(objects.parse_size, text.split(","))),
-                        default="100MiB,1GiB,3GiB,8GiB", metavar="SIZE,...",
-                        help="sizes at which the single node is measured (default: %(default)s)")
-    parser.add_argument("--only", choices=("cluster", "node"), help="run only this half")
-    options = parser.parse_args()
-    if options.only != "node":
-        with tempfile.TemporaryDirectory(prefix="graftd-backup-") as directory:
-            check_cluster(options.cluster_size, os.path.join(directory, "store.backup"))
-    if options.only != "cluster":
-        print(f"\n{measure_node(options.node_sizes)}\n")
-    print("large-store: passed")
-    return 0
+def test_three_nodes_keep_a_large_store_through_faults_and_a_restore(options):
+    with tempfile.TemporaryDirectory(prefix="graftd-backup-") as directory:
+        check_cluster(options.cluster_size, os.path.join(directory, "store.backup"))
 
 
-if __name__ == "__main__":
-    sys.exit(main())
+def test_one_node_grows_and_restarts(options):
+    print(f"\n{measure_node(options.node_sizes)}\n")

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Archives a real etcd under a real kube-apiserver and kube-controller-manager.
 
 Deletes a namespace, compacts, finds the deletion through vizor, and reverts it while the controllers run. Then
@@ -6,11 +5,10 @@ destroys the cluster, and restores the moment before the deletion from a copy in
 Also compares the field names in net/legible/schema.cpp with those of real objects.
 
 Usage: test/compat/with-tools.sh test/compat/archive_kubernetes.py [--save DIR]
-Exits with 77 (skipped) if one of its tools is missing. Uses the etcd in $ETCD or PATH, and the graftd binary in
+It is skipped if one of its tools is missing. Uses the etcd in $ETCD or PATH, and the graftd binary in
 $GRAFTD or build/release.
 """
 
-import argparse
 import base64
 import contextlib
 import datetime
@@ -21,13 +19,13 @@ import re
 import shlex
 import shutil
 import subprocess
-import sys
 import tempfile
 import time
 
-from compat.hosts import REPOSITORY, run
-from harness import EtcdCluster, Ports, clean_environment, graftd, real_etcd, real_etcdutl, request, wait_until
-from kubernetes import ApiServer
+from compat.api_server import ApiServer
+from compat.hosts import run
+from harness import (REPOSITORY, EtcdCluster, Ports, clean_environment, graftd, real_etcd, real_etcdutl, request,
+                     require_program, wait_until)
 
 TOOLS = ("kube-apiserver", "kube-controller-manager", "kubectl", "openssl", "etcdctl", "weed", "rclone")
 DEADLINE_S = 180
@@ -335,13 +333,9 @@ def check_restore(store, command, before, last_revision):
     print(f"restored with {program}: the API server lists the objects")
 
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--save", metavar="DIR", help="leave a copy of the archive here")
-    options = parser.parse_args()
-    if missing := [tool for tool in (*TOOLS, os.environ.get("ETCD", "etcd")) if not shutil.which(tool)]:
-        print(f"archive_kubernetes: SKIPPED, NOTHING WAS TESTED: the test needs {', '.join(missing)}")
-        return 77
+def test_an_archive_reverts_and_restores_a_deleted_namespace(options):
+    for tool in TOOLS:
+        require_program(tool)
     os.environ["no_proxy"] = os.environ["NO_PROXY"] = "*"
     print(run("kube-apiserver", "--version").strip(), "on", run(real_etcd(), "--version").splitlines()[0])
     with tempfile.TemporaryDirectory(prefix="graftd-archive-") as name:
@@ -363,9 +357,3 @@ def main():
             with Store(*program) as store:
                 check_restore(store, command, before, last_revision)
         check_field_names(directory)
-    print("archive_kubernetes: passed")
-    return 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())

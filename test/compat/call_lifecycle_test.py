@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Compares how calls begin and end on graftd and on the etcd that the variable ETCD names.
 
 The events are in test/e2e/dropin/lifecycle.py, and the results in lifecycle_table.py. `-k EVENT` selects events.
@@ -7,7 +6,6 @@ The events are in test/e2e/dropin/lifecycle.py, and the results in lifecycle_tab
 import pathlib
 import re
 import subprocess
-import sys
 import unittest
 
 from e2e.etcd import lifecycle, lifecycle_table as table
@@ -34,9 +32,3 @@ class CallLifecycle(unittest.TestCase):
 
 for name in table.EVENTS:
     setattr(CallLifecycle, f"test_{name}", lambda self, event=name: self.compare(event))
-
-if __name__ == "__main__":
-    result = unittest.main(exit=False, verbosity=2).result
-    failed, skipped = len(result.failures + result.errors), len(result.skipped)
-    print(f"{max(result.testsRun - failed - skipped, 0)} passed, {failed} failed, {skipped} skipped")
-    sys.exit(1 if failed else 0)

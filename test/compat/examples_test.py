@@ -1,9 +1,7 @@
-#!/usr/bin/python3
 """Runs the programs in docs/examples against graftd, and checks the code shown in docs/guides/examples.md.
 
-Usage: test/compat/examples.py [python | node | curl]...
 Needs Debian's python3-etcd3, curl and jq, and npm's etcd3 in NODE_PATH. A language whose library is missing
-is skipped, and the exit code is then 77.
+is skipped.
 """
 
 import contextlib
@@ -16,13 +14,12 @@ import signal
 import socket
 import socketserver
 import subprocess
-import sys
 import threading
+
+import pytest
 
 from docs.pages import Page
 from harness import REPOSITORY, Cluster, wait_until
-
-HERE = os.path.dirname(os.path.abspath(__file__))
 
 EXAMPLES = pathlib.Path(REPOSITORY, "docs", "examples")
 TIMEOUT_S = 30
@@ -32,6 +29,20 @@ LANGUAGES = {
     "node": (["node"], ".js", "node -e 'require.resolve(\"etcd3\")'"),
     "curl": ([], ".sh", "curl --version && jq --version"),
 }
+
+
+@pytest.fixture(params=LANGUAGES)
+def language(request):
+    check = LANGUAGES[request.param][2]
+    if subprocess.run(check, shell=True, capture_output=True, check=False).returncode:
+        pytest.skip(f"this command fails: {check}")
+    return request.param
+
+
+@pytest.fixture
+def cluster():
+    with Cluster(3) as started:
+        yield started.start()
 
 
 class Example:
@@ -122,7 +133,7 @@ def revoke_oldest_lease(node):
     call(node, "DELETE", f"leases/{oldest['lease']}")
 
 
-def config_misses_no_change(language, cluster):
+def test_config_misses_no_change(language, cluster):
     node = cluster.nodes[1]
     call(node, "PUT", "kv/config/color", "initial")
     changed = threading.Event()
@@ -148,7 +159,7 @@ def expect_token(holder):
     return int(holder.expect(r"locked with token (\d+); type a line", skipping="waiting")[1])
 
 
-def lock_excludes_and_tokens_grow(language, cluster):
+def test_lock_excludes_and_tokens_grow(language, cluster):
     node = cluster.nodes[0]
     with Example(language, "lock", cluster.nodes[1].http_port) as first:
         first_token = expect_token(first)
@@ -167,7 +178,7 @@ def lock_excludes_and_tokens_grow(language, cluster):
     assert keys(node, "report")[0]["value"] == "second" and not keys(node, "locks/")
 
 
-def lock_refuses_a_stale_token(language, cluster):
+def test_lock_refuses_a_stale_token(language, cluster):
     node = cluster.nodes[0]
     with Example(language, "lock", cluster.nodes[1].http_port) as stale:
         stale_token = expect_token(stale)
@@ -200,7 +211,7 @@ def two_candidates(language, cluster, first_port):
     assert re.fullmatch("a+b+", writers), f"the order of the writes was {writers}"
 
 
-def election_replaces_a_killed_leader(language, cluster):
+def test_election_replaces_a_killed_leader(language, cluster):
     with two_candidates(language, cluster, cluster.nodes[1].http_port) as (first, second):
         for _ in range(7):  # These seconds exceed the TTL, so the leader must renew its lease.
             first.expect("leading")
@@ -209,7 +220,7 @@ def election_replaces_a_killed_leader(language, cluster):
         second.expect("leading", skipping="waiting")
 
 
-def election_stops_a_leader_whose_lease_ended(language, cluster):
+def test_election_stops_a_leader_whose_lease_ended(language, cluster):
     """Revokes the lease while a write is on its way, so that only the write's own condition can stop it."""
     node = cluster.nodes[1]
     armed = threading.Event()
@@ -229,7 +240,7 @@ def election_stops_a_leader_whose_lease_ended(language, cluster):
         "the old leader wrote after its lease had ended"
 
 
-def election_stops_a_partitioned_leader(language, cluster):
+def test_election_stops_a_partitioned_leader(language, cluster):
     cut = threading.Event()
     with proxy(cluster.nodes[1], lambda _: not cut.is_set()) as port, \
             two_candidates(language, cluster, port) as (first, second):
@@ -238,7 +249,7 @@ def election_stops_a_partitioned_leader(language, cluster):
         first.expect_exit(1)
 
 
-def check_inline_code():
+def test_the_guide_shows_the_code_of_the_examples():
     """Checks that every program shown on the page is an exact copy of a file in docs/examples."""
     files = {path.read_text() for language, (_, suffix, _) in LANGUAGES.items()
              for path in (EXAMPLES / language).glob("*" + suffix)}
@@ -247,24 +258,3 @@ def check_inline_code():
     assert programs, f"{page.path} shows no program"
     for block in programs:
         assert block.text + "\n" in files, f"{page.path}:{block.line}: this code differs from its file; copy it again"
-
-
-def main():
-    check_inline_code()
-    code = 0
-    for language in sys.argv[1:] or LANGUAGES:
-        if subprocess.run(LANGUAGES[language][2], shell=True, capture_output=True, check=False).returncode:
-            print(f"{language}: SKIPPED, NOTHING WAS TESTED: this command fails: {LANGUAGES[language][2]}")
-            code = 77
-            continue
-        for test in (config_misses_no_change, lock_excludes_and_tokens_grow, lock_refuses_a_stale_token,
-                     election_replaces_a_killed_leader, election_stops_a_leader_whose_lease_ended,
-                     election_stops_a_partitioned_leader):
-            with Cluster(3) as cluster:
-                test(language, cluster.start())
-            print(f"{language}: {test.__name__}: passed", flush=True)
-    return code
-
-
-if __name__ == "__main__":
-    sys.exit(main())

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Tests that vizor shows the log lines of a real hashicorp/raft cluster with their level, message and fields."""
 
 import json
@@ -6,7 +5,6 @@ import os
 import pathlib
 import shutil
 import subprocess
-import sys
 import tempfile
 import unittest
 
@@ -82,8 +80,3 @@ class Hashicorp(unittest.TestCase):
                     for event in vizor.get_json("/api/events?n=1000") if "msg" in event["d"]]
         wait_until("all lines", lambda: len(shown()) >= len(expected))
         self.assertCountEqual(shown(), expected)
-
-
-if __name__ == "__main__":
-    result = unittest.main(exit=False).result
-    sys.exit(1 if not result.wasSuccessful() else 77 if result.skipped else 0)

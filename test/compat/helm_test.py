@@ -1,11 +1,10 @@
-#!/usr/bin/env python3
 """Checks the Helm chart with helm and an API server, and runs the pods that it renders.
 
 The test takes the kubelet's place: each pod's command runs in its own namespaces, with the pod's user,
 variables, volumes and probes. A shared hosts file stands in for cluster DNS and for services.
 
 Usage: test/compat/with-tools.sh test/compat/helm.py
-Needs root, and exits with 77 (skipped) without it. Uses the graftd binary in $GRAFTD or build/release.
+Needs root, and is skipped without it.
 """
 
 import datetime
@@ -15,11 +14,11 @@ import re
 import shutil
 import subprocess
 
-import yaml
+import pytest
 
-from compat.hosts import REPOSITORY, Host, isolate, run
-from harness import Cluster, wait_until
-from kubernetes import ApiServer
+from compat.api_server import ApiServer
+from compat.hosts import Host, isolate, print_logs, run, yaml
+from harness import REPOSITORY, Cluster, wait_until
 
 CHART = REPOSITORY / "container/helm/graftd"
 GUIDE = REPOSITORY / "docs/operations/helm.md"
@@ -53,7 +52,7 @@ def render(values):
     return run("helm", "template", "graftd", CHART, "--namespace=default", "--set", values)
 
 
-def check_lint():
+def test_lint():
     for values in VARIANTS:
         run("helm", "lint", "--strict", CHART, "--set", values)
     for values in ("archive.keep=24", "archive.enable=true", "replicas=0", "tls.enable=true",
@@ -67,7 +66,7 @@ def check_lint():
     assert chart["version"] == chart["appVersion"] == run("graftd", "version").split()[1], chart
 
 
-def check_server_side_dry_run():
+def test_server_side_dry_run():
     with Cluster(1) as cluster:
         cluster.start()
         with ApiServer(cluster) as server:
@@ -351,19 +350,20 @@ class Release:
         self.stop(*self.pods)
 
 
-def main():
-    with isolate("helm", ("helm", "kubectl", "kube-apiserver", "openssl", "setpriv")) as directory:
-        os.environ.update(KUBECONFIG=str(directory / "kubeconfig"), HOME=str(directory))
-        checks = {"lint": check_lint, "server-side dry run": check_server_side_dry_run}
-        for variant in ("plain", "tls"):
-            release = Release(directory / variant, variant == "tls")
-            checks.update((f"{name} ({variant})", getattr(release, name))
-                          for name in vars(Release) if name.startswith("check_"))
-        for name, check in checks.items():
-            check()
-            print(f"ok     {name}")
-    print(f"helm: {len(checks)} passed, 0 failed")
+@pytest.fixture(scope="module", autouse=True)
+def directory(request):
+    with isolate("helm", ("helm", "kubectl", "kube-apiserver", "openssl", "setpriv")) as path:
+        os.environ.update(KUBECONFIG=str(path / "kubeconfig"), HOME=str(path))
+        yield path
+        if request.session.testsfailed:
+            print_logs(path)
 
 
-if __name__ == "__main__":
-    main()
+@pytest.fixture(scope="module", params=["plain", "tls"])
+def release(request, directory):
+    return Release(directory / request.param, request.param == "tls")
+
+
+@pytest.mark.parametrize("step", [name for name in vars(Release) if name.startswith("check_")])
+def test_release(release, step):
+    getattr(release, step)()

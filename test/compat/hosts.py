@@ -1,6 +1,6 @@
-"""Simulates several hosts on one machine with Linux namespaces, for kubeadm.py and helm.py.
+"""Simulates several hosts on one machine with Linux namespaces, for the tests of kubeadm and Helm.
 
-isolate() moves the test into its own network, mount and PID namespaces, so that no process, mount or
+with-tools.sh runs pytest in its own network, mount and PID namespaces, so that no process, mount or
 interface outlives it. Each Host has an address on the test's bridge, a host name, and private copies of
 /etc and /var/lib. Command lines from manifests therefore run without changing a path.
 """
@@ -9,14 +9,19 @@ import contextlib
 import itertools
 import os
 import pathlib
-import shutil
 import subprocess
-import sys
 import tempfile
 
-REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
+import pytest
+
+from harness import graftd, require_program
+
+try:
+    import yaml
+except ImportError:
+    yaml = None  # The tests can still be collected, and isolate() skips them.
+
 GATEWAY = "10.77.0.1"
-UNSHARE = ("unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc")
 
 
 def run(*command, stdin="", cwd=None, status=0):
@@ -26,33 +31,37 @@ def run(*command, stdin="", cwd=None, status=0):
     return result.stdout
 
 
+def print_logs(directory):
+    for log in sorted(directory.glob("**/*.log"), key=os.path.getmtime)[-8:]:
+        print(f"--- {log.relative_to(directory)} ---\n{log.read_text(errors='replace')[-2000:]}")
+
+
 @contextlib.contextmanager
 def isolate(suite, tools):
-    """Executes this program again in new namespaces, and there yields a temporary directory.
+    """Creates the bridge, and yields a temporary directory.
 
-    Puts graftd on PATH, also under the name etcd. Prints the hosts' logs if the test fails. Exits with 77
-    (skipped) if one of `tools` or the privilege to create namespaces is missing.
+    Puts graftd on PATH, also under the name etcd. Prints the hosts' logs if the test fails. Skips the test if one of
+    `tools` is missing, or if pytest does not have its own namespaces.
     """
-    if os.getpid() != 1:
-        missing = [tool for tool in (*tools, "unshare", "nsenter", "ip", "curl") if not shutil.which(tool)]
-        if missing or subprocess.run([*UNSHARE, "true"], check=False).returncode != 0:
-            print(f"{suite}: SKIPPED, NOTHING WAS TESTED: the test needs {', '.join(missing) or 'root'}")
-            sys.exit(77)
-        os.execvp("unshare", [*UNSHARE, sys.executable, "-u", *sys.argv])
+    for tool in (*tools, "unshare", "nsenter", "ip", "curl"):
+        require_program(tool)
+    if yaml is None:
+        pytest.skip("needs python3-yaml")
+    if not os.environ.get("TEST_HAS_OWN_NAMESPACES"):
+        pytest.skip("needs root, and must be started by test/compat/with-tools.sh")
     run("sh", "-ec", f"ip link set lo up; ip link add br0 address 02:00:00:00:00:01 type bridge; "
         f"ip addr add {GATEWAY}/24 dev br0; ip link set br0 up")
     directory = pathlib.Path(tempfile.mkdtemp(prefix=f"graftd-{suite}-"))
     run("mount", "-t", "tmpfs", "-o", "mode=755", suite, directory)
     try:
         # Users other than root may be unable to read the build directory.
-        run("install", "-D", os.environ.get("GRAFTD", REPOSITORY / "build/release/graftd"), directory / "bin/graftd")
+        run("install", "-D", graftd(), directory / "bin/graftd")
         (directory / "bin/etcd").symlink_to("graftd")
         os.environ["PATH"] = f"{directory}/bin:{os.environ['PATH']}"
         os.environ["no_proxy"] = os.environ["NO_PROXY"] = "*"
         yield directory
     except Exception:
-        for log in sorted(directory.glob("**/*.log"), key=os.path.getmtime)[-8:]:
-            print(f"--- {log.relative_to(directory)} ---\n{log.read_text(errors='replace')[-2000:]}")
+        print_logs(directory)
         raise
     finally:
         run("umount", "--lazy", directory)

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Moves a kubeadm control plane with three members from etcd to graftd and back, under one API server process.
 
 A client writes through the API server throughout, and one watch stays open. Every acknowledged write must keep
@@ -17,11 +16,12 @@ import shutil
 import threading
 import urllib.request
 
+from compat.control_plane import COMPONENTS, CONFIG_MAPS, DEADLINE_S, Node, check_voters, initialize, join
 from compat.hosts import isolate, run
-from kubeadm import COMPONENTS, CONFIG_MAPS, DEADLINE_S, Node, check_voters, initialize, join, wait_until
+from harness import wait_until
 
 # isolate() puts graftd on PATH as `etcd`, so the real one is looked up before.
-ETCD = os.environ.setdefault("ETCD", shutil.which("etcd") or "etcd")
+ETCD = os.environ.get("ETCD") or shutil.which("etcd") or "etcd"
 ETCDUTL = os.environ.get("ETCDUTL") or shutil.which("etcdutl", path=os.path.dirname(ETCD)) or "etcdctl"
 DATA = "/var/lib/etcd"
 
@@ -136,7 +136,7 @@ def move_to_etcd(nodes):
         node.start_etcd()
 
 
-def main():
+def test_a_control_plane_moves_to_graftd_and_back():
     with isolate("kubeadm-migration", ("kubeadm", "etcdctl", ETCD, ETCDUTL, *COMPONENTS)) as directory:
         nodes = [SwapNode(directory, name) for name in ("cp1", "cp2", "cp3")]
         api = initialize(nodes[0])
@@ -151,8 +151,3 @@ def main():
                     wait_until(f"a healthy {node.name}", lambda: node.is_healthy("etcd"), DEADLINE_S, 0.5)
                 check_voters(nodes)
                 assert nodes[0].is_healthy("kube-apiserver")
-    print("kubeadm-migration: passed")
-
-
-if __name__ == "__main__":
-    main()

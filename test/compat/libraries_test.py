@@ -1,27 +1,28 @@
-#!/usr/bin/python3
 """Runs the basic operations of two etcd client libraries against graftd: keys, watches, leases and locks.
 
-Usage: test/compat/libraries.py
-Needs Debian's python3-etcd3gw, and npm's etcd3 in NODE_PATH. A missing library is skipped, and the exit
-code is then 77.
+Needs Debian's python3-etcd3gw, and npm's etcd3 in NODE_PATH. A missing library is skipped.
 """
 
-import importlib.util
 import os
 import shutil
 import subprocess
-import sys
+
+import pytest
 
 from harness import Cluster
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 
 
-def etcd3gw(port):
-    """Tests Python's etcd3gw, which uses the JSON gateway. Returns False if it is not installed."""
-    if not importlib.util.find_spec("etcd3gw"):
-        return False
-    client = importlib.import_module("etcd3gw").client(host="127.0.0.1", port=port, timeout=10)
+@pytest.fixture
+def port():
+    with Cluster(3) as cluster:
+        yield cluster.start().nodes[1].http_port
+
+
+def test_etcd3gw(port):
+    """Tests Python's etcd3gw, which uses the JSON gateway."""
+    client = pytest.importorskip("etcd3gw").client(host="127.0.0.1", port=port, timeout=10)
     assert len(client.members()) == 3
     revision = int(client.status()["header"]["revision"])
     events, cancel = client.watch("color", start_revision=revision + 1)
@@ -37,31 +38,12 @@ def etcd3gw(port):
     assert lease.revoke() and client.get("held") == []
     with client.lock("backup") as lock:
         assert lock.is_acquired() and not client.lock("backup").acquire()
-    return True
 
 
-def etcd3(port):
-    """Tests Node.js's etcd3, which uses gRPC. Returns False if it is not installed."""
+def test_etcd3(port):
+    """Tests Node.js's etcd3, which uses gRPC."""
     if not shutil.which("node") or subprocess.run(["node", "-e", "require.resolve('etcd3')"],
                                                   capture_output=True, check=False).returncode:
-        return False
+        pytest.skip("needs npm's etcd3 in NODE_PATH")
     subprocess.run(["node", os.path.join(HERE, "etcd3.cjs"), f"127.0.0.1:{port}"], check=True,
                    timeout=60)
-    return True
-
-
-def main():
-    code = 0
-    with Cluster(3) as cluster:
-        cluster.start()
-        for library in (etcd3gw, etcd3):
-            if library(cluster.nodes[1].http_port):
-                print(f"{library.__name__}: passed")
-            else:
-                print(f"{library.__name__}: SKIPPED, NOTHING WAS TESTED: it is not installed")
-                code = 77
-    return code
-
-
-if __name__ == "__main__":
-    sys.exit(main())

@@ -1,12 +1,9 @@
-#!/usr/bin/env python3
 """Runs three Patroni members on graftd and checks that there is never more than one primary.
 
 The primary must survive the loss of graftd's leader, and must be replaced when it is killed itself.
 Patroni connects with TLS and a password, so it has to list the members before it can log in.
 
-Usage: test/compat/patroni_cluster.py
-Needs Debian's patroni, python3-etcd, python3-idna and postgresql, and exits with 77 (skipped) without them. Uses the
-graftd binary in $GRAFTD or build/release.
+Needs Debian's patroni, python3-etcd, python3-idna and postgresql, and is skipped without them.
 """
 
 import contextlib
@@ -16,9 +13,10 @@ import os
 import shutil
 import signal
 import subprocess
-import sys
 import tempfile
 import time
+
+import pytest
 
 from harness import Cluster, Ports, wait_until
 
@@ -97,10 +95,9 @@ def wait_for_rows(members, count):
         member.sql("select count(*) from orders") == str(count) for member in members), 90, 0.5)
 
 
-def main():
+def test_patroni_never_has_two_primaries():
     if not shutil.which("patroni") or not POSTGRES_BIN:
-        print("patroni: SKIPPED, NOTHING WAS TESTED: apt install patroni python3-etcd python3-idna postgresql")
-        return 77
+        pytest.skip("needs patroni, python3-etcd, python3-idna and postgresql")
     subprocess.run(["patroni", "--version"], check=True)
     with Cluster(3, secure=True) as cluster, contextlib.ExitStack() as stack:
         cluster.start()
@@ -126,9 +123,3 @@ def main():
         wait_for_rows(members, 2)
         assert primary_of(members) is second
         assert cluster.client("get", "/service/shop/leader").stdout.decode().strip() == second.name
-    print("patroni: passed")
-    return 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())

@@ -8,8 +8,10 @@ import socket
 import subprocess
 import tempfile
 import time
+from unittest import SkipTest
 
-REPOSITORY = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+from harness import REPOSITORY
+
 START_TIMEOUT_S = 60
 REQUIRED_TOOLS = ("dockerd", "docker", "unshare", "nsenter", "iptables", "ip")
 
@@ -28,10 +30,6 @@ def skip_reason():
 
 class Failed(Exception):
     """A command failed, which fails the test."""
-
-
-class Unsupported(Exception):
-    """This machine lacks a privilege or kernel feature, so the test is skipped."""
 
 
 class DockerDaemon:
@@ -79,7 +77,7 @@ class DockerDaemon:
              "ip link set lo up && mount -t tmpfs run /run && echo ready && exec sleep infinity"],
             stdout=subprocess.PIPE, stdin=subprocess.DEVNULL)
         if self.namespace_holder.stdout.readline() != b"ready\n":
-            raise Unsupported("cannot create network and mount namespaces")
+            raise SkipTest("cannot create network and mount namespaces")
         self.listener = socket.socket(socket.AF_UNIX, socket.SOCK_STREAM)
         path = f"/proc/{self.namespace_holder.pid}/root/run/docker.sock"
         self.listener.bind(path)
@@ -108,7 +106,7 @@ class DockerDaemon:
             if self.process.poll() is not None or time.monotonic() > deadline:
                 with open(os.path.join(self.directory, "log"), encoding="utf-8") as text:
                     # A failed first start skips the test, but a failed restart is a failure.
-                    kind = Failed if self.has_started else Unsupported
+                    kind = Failed if self.has_started else SkipTest
                     raise kind("dockerd did not start:\n" + "".join(text.readlines()[-8:]))
             time.sleep(0.1)
         self.has_started = True

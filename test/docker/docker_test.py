@@ -1,23 +1,20 @@
-#!/usr/bin/env python3
 """Tests the images, the scripts and the commands of docs/operations/docker.md on a real Docker daemon.
 
-Usage: test/docker/run.py [--graftd PATH] [--compile] [STEP...]
-  --compile   compile graftd inside the image, as users do, instead of copying the binary in
-Starts a private daemon, which needs root. Exits with 77 (skipped) if that is not possible.
+Starts a private daemon, which needs root. It is skipped if that is not possible.
 """
 
-import argparse
+import functools
 import json
 import os
 import re
 import subprocess
-import sys
 import time
-import traceback
+from unittest import SkipTest
 
-from docker.daemon import REPOSITORY, DockerDaemon, Failed, Unsupported, skip_reason
+import pytest
 
-HERE = os.path.dirname(os.path.abspath(__file__))
+from docker.daemon import DockerDaemon, Failed, skip_reason
+from harness import REPOSITORY, graftd, waiting
 
 BASE_IMAGE = "graftd-base"
 IMAGES = ("raft-demo", "raft-client", "vizor", "chaos", "graftd-etcd")
@@ -26,16 +23,7 @@ LOG_PILOT_IMAGE = "registry.cn-hangzhou.aliyuncs.com/acs/log-pilot:0.9.5-filebea
 LINES = 100_000
 
 
-def wait_until(description, condition, deadline_s=30.0):
-    """Polls `condition` and returns its first true value. Raises AssertionError after `deadline_s`."""
-    deadline = time.monotonic() + deadline_s
-    while True:
-        value = condition()
-        if value:
-            return value
-        if time.monotonic() > deadline:
-            raise AssertionError(f"{description} did not happen within {deadline_s} s")
-        time.sleep(0.05)
+wait_until = functools.partial(waiting.wait_until, deadline_s=30.0, interval_s=0.05)
 
 
 def check_duration(description, took_s, limit_s):
@@ -43,12 +31,42 @@ def check_duration(description, took_s, limit_s):
     assert took_s < limit_s, took_s
 
 
-class Steps:
-    """The test steps. The step_* methods run in the order of their names and build on each other."""
+def build_base_image(daemon):
+    """Builds the base image and checks that containers can run. Raises SkipTest otherwise."""
+    try:
+        daemon.script("base-image.sh", BASE_IMAGE)
+    except Failed as error:
+        if "debootstrap failed" in str(error) or "not be fetched" in str(error):
+            raise SkipTest(str(error)) from error
+        raise
+    try:
+        daemon.docker("run", "--rm", "--cap-add=NET_ADMIN", BASE_IMAGE, "true")
+    except Failed as error:
+        raise SkipTest(f"cannot run containers:\n{error}") from error
 
-    def __init__(self, daemon, options):
+
+@pytest.fixture(scope="module")
+def daemon(request, options):
+    """Yields a Docker daemon that has the images."""
+    if reason := skip_reason():
+        pytest.skip(reason)
+    with DockerDaemon() as started:
+        build_base_image(started)
+        program = [] if options.compile else ["--binary", graftd()]
+        started.script("build.sh", "--base", BASE_IMAGE, "--only-ours", *program)
+        yield started
+        if request.session.testsfailed:
+            for container in started.docker("ps", "-a", "--format", "{{.Names}}").split():
+                log = started.run("sh", "-c", f"docker logs --tail 8 {container} 2>&1", check=False)
+                print(f"--- {container} ---\n{log[-1500:]}")
+
+
+class TestSteps:
+    """The tests run in this order and build on each other."""
+
+    @pytest.fixture(autouse=True)
+    def use_daemon(self, daemon):
         self.daemon = daemon
-        self.options = options
 
     # ---- Helpers ----
 
@@ -93,22 +111,7 @@ class Steps:
 
     # ---- Steps ----
 
-    def prepare(self):
-        """Builds the base image and checks that containers can run. Raises Unsupported otherwise."""
-        try:
-            self.daemon.script("base-image.sh", BASE_IMAGE)
-        except Failed as error:
-            if "debootstrap failed" in str(error) or "not be fetched" in str(error):
-                raise Unsupported(str(error)) from error
-            raise
-        try:
-            self.daemon.docker("run", "--rm", "--cap-add=NET_ADMIN", BASE_IMAGE, "true")
-        except Failed as error:
-            raise Unsupported(f"cannot run containers:\n{error}") from error
-
-    def step_01_images_are_built(self):
-        program = [] if self.options.compile else ["--binary", self.options.graftd]
-        self.daemon.script("build.sh", "--base", BASE_IMAGE, "--only-ours", *program)
+    def test_01_images_are_built(self):
         base = self.daemon.inspect("image", BASE_IMAGE)
         images = [self.daemon.inspect("image", image) for image in IMAGES]
         etcdctl = int(self.daemon.docker("run", "--rm", "chaos", "sh", "-c", "wc -c </usr/bin/etcdctl"))
@@ -126,7 +129,7 @@ class Steps:
             usage = self.daemon.docker("run", "--rm", *words.split(), "snapshot", "restore", "--help")
             assert "graftd etcdutl snapshot restore" in usage, usage
 
-    def step_02_vizor_shows_a_leader_within_10_s(self):
+    def test_02_vizor_shows_a_leader_within_10_s(self):
         begin = time.monotonic()
         self.daemon.script("run.sh", "--nodes")
         wait_until("a leader in vizor",
@@ -140,7 +143,7 @@ class Steps:
         self.daemon.script("stop.sh")
         assert not self.daemon.docker("ps", "-aq").strip()
 
-    def step_03_the_documented_walkthrough_works(self):
+    def test_03_the_documented_walkthrough_works(self):
         self.daemon.script("run.sh")
         self.start_node(0)
         self.start_node(1, "-join", "node0:11000")
@@ -162,7 +165,7 @@ class Steps:
         assert self.client("put", "color", "blue") is not None
         assert self.client("get", "color") == "blue"
 
-    def step_04_vizor_sees_three_nodes(self):
+    def test_04_vizor_sees_three_nodes(self):
         """The nodes push no events: vizor reads their TTY output, with \\r\\n, from the Docker daemon."""
         nodes = wait_until("three nodes in vizor", lambda: (
             lambda found: found if len(found) == 3 else None)(self.state().get("nodes") or {}))
@@ -171,7 +174,7 @@ class Steps:
         assert state["counters"]["gaps"] == 0, state["counters"]
         assert not state.get("violations"), state["violations"]
 
-    def step_05_vizor_accepts_recorded_logstash_requests(self):
+    def test_05_vizor_accepts_recorded_logstash_requests(self):
         path = os.path.join(REPOSITORY, "test", "fixtures", "pipeline", "vectors.jsonl")
         with open(path, encoding="utf-8") as file:
             vectors = [json.loads(line) for line in file]
@@ -186,7 +189,7 @@ class Steps:
             posted += 1
         print(f"  {posted} recorded requests, all accepted")
 
-    def step_06_chaos_runs_in_a_container(self):
+    def test_06_chaos_runs_in_a_container(self):
         """The fault works if the kernel has netem. Otherwise the error must name the missing module."""
         command = ["docker", "exec", "node0", "graftd", "chaos", "delay", "10000ms", "-dev", "eth0"]
         result = subprocess.run(command, env=self.daemon.environment(), capture_output=True,
@@ -199,7 +202,7 @@ class Steps:
             print("  this kernel has no netem, and chaos reports that; test/vm covers netem")
         wait_until("three voters", lambda: self.voter_count() == 3)
 
-    def step_07_a_killed_leader_is_replaced_and_rejoins(self):
+    def test_07_a_killed_leader_is_replaced_and_rejoins(self):
         leader = self.client("leader").split()[0]
         self.daemon.docker("kill", leader)
         # The killed node is the first endpoint. Resolving its name hangs, because Docker forwards the
@@ -216,7 +219,7 @@ class Steps:
             "exec", leader, "curl", "-sS", "http://localhost:11000/key/user?level=local",
             check=False) == '{"user":"kj2"}')
 
-    def step_08_a_node_stops_cleanly(self):
+    def test_08_a_node_stops_cleanly(self):
         leader = self.client("leader").split()[0]
         survivors = [f"node{n}" for n in range(3) if f"node{n}" != leader]
         waiting = subprocess.Popen(["docker", "wait", leader], env=self.daemon.environment(),
@@ -230,13 +233,13 @@ class Steps:
         check_duration("for docker stop", took, 3)
         self.client("put", "after", "stop", nodes=survivors)
 
-    def step_09_the_stop_script_removes_everything(self):
+    def test_09_the_stop_script_removes_everything(self):
         self.daemon.script("stop.sh")
         self.daemon.script("stop.sh")
         assert not self.daemon.docker("ps", "-aq").strip()
         assert "mynet" not in self.daemon.docker("network", "ls")
 
-    def step_10_no_log_line_is_lost_when_the_daemon_restarts(self):
+    def test_10_no_log_line_is_lost_when_the_daemon_restarts(self):
         """Three containers log while the daemon restarts, and vizor receives each line exactly once."""
         self.daemon.script("run.sh")
         program = ("half() { for ((i=$1;i<=$2;i++)); do echo $HOSTNAME-line-$i; done; }; "
@@ -284,19 +287,19 @@ class Steps:
         self.daemon.script("stop.sh")
         self.daemon.docker("volume", "rm", "node0", "node1", "node2")
 
-    def step_11_containers_return_with_other_ip_addresses(self):
+    def test_11_containers_return_with_other_ip_addresses(self):
         self.daemon.script("run.sh")
         self.recreate_nodes(1)
         self.check_new_ip_addresses()
 
-    def step_12_members_that_are_registered_by_ip_address_change_to_names(self):
+    def test_12_members_that_are_registered_by_ip_address_change_to_names(self):
         self.daemon.script("run.sh")
         self.recreate_nodes(1, "-raddr=:12000")  # This was the default of earlier images.
         self.wait_for_registration("192.168.1.1", "192.168.1.2", "192.168.1.3")
         self.recreate_nodes(1)
         self.check_new_ip_addresses()
 
-    def step_13_a_name_is_advertised_only_where_it_works(self):
+    def test_13_a_name_is_advertised_only_where_it_works(self):
         self.daemon.script("run.sh")
         self.daemon.docker("run", "--rm", "--volume=files:/data", "--user=10001", "chaos", "sh", "-ec",
                            "graftd cert new by-ip a=192.168.3.1,box.example; graftd cert new by-name a=box; "
@@ -323,7 +326,7 @@ class Steps:
             self.daemon.docker("rm", "-f", "box")
         self.daemon.script("stop.sh")
 
-    def step_14_log_pilot_starts_once_logstash_listens(self):
+    def test_14_log_pilot_starts_once_logstash_listens(self):
         """The images are stand-ins: a Logstash that listens after 3 s, and a log-pilot that connects once."""
         for image, program in (("logstash-http", "sleep 3; exec graftd vizor serve -insecure -addr 0.0.0.0:5044"),
                                (LOG_PILOT_IMAGE, ": </dev/tcp/logstash/5044")):
@@ -364,48 +367,3 @@ class Steps:
             start += len(page)
         assert seen == counts, seen
         print(f"  each line arrived once and in order; {late} are marked as late")
-
-
-def main():
-    parser = argparse.ArgumentParser(description=__doc__,
-                                     formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--graftd", default=os.path.join(REPOSITORY, "build", "release", "graftd"))
-    parser.add_argument("--compile", action="store_true")
-    parser.add_argument("names", nargs="*", metavar="STEP", help="part of a step's name; step 01 always runs")
-    options = parser.parse_args()
-    reason = skip_reason()
-    if reason:
-        print(f"docker: SKIPPED, NOTHING WAS TESTED: {reason}")
-        return 77
-    passed = 0
-    try:
-        with DockerDaemon() as daemon:
-            steps = Steps(daemon, options)
-            steps.prepare()
-            for name in sorted(step for step in dir(steps) if step.startswith("step_")):
-                if options.names and not name.startswith("step_01") and not any(
-                        part in name for part in options.names):
-                    continue
-                begin = time.monotonic()
-                try:
-                    getattr(steps, name)()
-                except BaseException:
-                    traceback.print_exc()
-                    print(f"FAILED {name} ({time.monotonic() - begin:.1f} s)\n"
-                          f"docker: {passed} passed, 1 failed")
-                    for container in daemon.docker("ps", "-a", "--format", "{{.Names}}").split():
-                        print(f"--- {container} ---\n" +
-                              daemon.run("sh", "-c", f"docker logs --tail 8 {container} 2>&1",
-                                         check=False)[-1500:])
-                    return 1
-                passed += 1
-                print(f"ok     {name} ({time.monotonic() - begin:.1f} s)", flush=True)
-    except Unsupported as error:
-        print(f"docker: SKIPPED, NOTHING WAS TESTED: {error}")
-        return 77
-    print(f"docker: {passed} passed, 0 failed")
-    return 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())

@@ -1,16 +1,15 @@
-#!/usr/bin/env python3
 """Checks README.md, the other top-level Markdown files and docs/ against the program.
 
-Usage: test/docs/run.py [--graftd PATH] [--root DIR] [--invert] [links | flags | commands] [PAGE...]
+Usage: PYTHONPATH=test python3 -m docs.check [--graftd PATH] [--root DIR] [links | flags | commands] [PAGE...]
   links      every link, #anchor and mentioned page exists, and every page is reachable from the README
   flags      every documented flag exists, and every flag in --help is documented
   commands   every ```shell block runs successfully; pages.py describes the directives
 By default all three checks run. Each finding is printed as "PAGE:LINE: problem; how to fix it".
 The exit code is 1 if there is a finding, and 77 if this machine cannot run `commands`.
+pages_test.py runs the same checks under pytest.
 """
 
 import argparse
-import concurrent.futures
 import os
 import re
 import subprocess
@@ -18,11 +17,10 @@ import sys
 import tempfile
 
 from docs import flags, links
-from docs.pages import REPOSITORY, Finding, all_pages
+from docs.pages import Finding, all_pages
+from harness import REPOSITORY, graftd
 
-HERE = os.path.dirname(os.path.abspath(__file__))
 CHECKS = ("links", "flags", "commands")
-PARALLEL_PAGES = 2
 PAGE_TIMEOUT_S = 120
 EXIT_SKIPPED = 77
 
@@ -41,12 +39,12 @@ def sandbox_command():
     return None
 
 
-def run_page(command, options, page):
+def run_page(command, root, program, page):
     """Runs the shell blocks of one page under the `command` prefix and returns the Findings."""
     with tempfile.TemporaryDirectory(prefix="graftd-docs-") as directory:
         result = subprocess.run(
-            [*command, sys.executable, os.path.join(HERE, "shells.py"), "--root", options.root,
-             "--graftd", options.graftd, "--directory", directory, page.path], capture_output=True,
+            [*command, sys.executable, "-m", "docs.shells", "--root", root,
+             "--graftd", program, "--directory", directory, page.path], cwd=REPOSITORY / "test", capture_output=True,
             text=True, stdin=subprocess.DEVNULL, timeout=PAGE_TIMEOUT_S, check=False)
     print(result.stderr if result.returncode == 0 else "", end="")
     if result.returncode != 0:
@@ -55,24 +53,24 @@ def run_page(command, options, page):
     return [Finding(text) for text in re.split(r"\n(?! )", result.stdout.rstrip()) if text]
 
 
+def has_commands(page):
+    return any(block.language == "shell" and block.directive_argument("excerpt") is None for block in page.blocks)
+
+
 def run_commands(options, pages):
     """Runs the shell blocks of the pages. Returns the Findings, or None if no sandbox is available."""
-    pages = [page for page in pages if any(
-        block.language == "shell" and block.directive_argument("excerpt") is None for block in page.blocks)]
     command = sandbox_command()
     if command is None:
         return None
-    with concurrent.futures.ThreadPoolExecutor(PARALLEL_PAGES) as pool:
-        found = pool.map(lambda page: run_page(command, options, page), pages)
-        return [finding for findings in found for finding in findings]
+    return [finding for page in filter(has_commands, pages)
+            for finding in run_page(command, options.root, options.graftd, page)]
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--graftd", default=os.path.join(REPOSITORY, "build", "release", "graftd"))
+    parser.add_argument("--graftd", default=graftd())
     parser.add_argument("--root", default=REPOSITORY)
-    parser.add_argument("--invert", action="store_true", help="run the commands of all pages but the named ones")
     parser.add_argument("words", nargs="*")
     options = parser.parse_args()
     options.root = os.path.abspath(options.root)
@@ -83,7 +81,7 @@ def main():
         print(f"docs: {options.graftd} is not an executable file; build it, or pass its path with --graftd")
         return 2
     pages = all_pages(options.root)
-    chosen = [page for page in pages if not names or any(name in page.path for name in names) != options.invert]
+    chosen = [page for page in pages if not names or any(name in page.path for name in names)]
     found, skipped = [], False
     if "links" in checks:
         found += links.findings(options.root, pages)

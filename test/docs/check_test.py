@@ -1,5 +1,4 @@
-#!/usr/bin/env python3
-"""Tests run.py: injects one mistake at a time into a small documentation tree and expects one finding."""
+"""Tests check.py: injects one mistake at a time into a small documentation tree and expects one finding."""
 
 import os
 import subprocess
@@ -7,7 +6,11 @@ import sys
 import tempfile
 import unittest
 
-HERE = os.path.dirname(os.path.abspath(__file__))
+import pytest
+
+from harness import REPOSITORY
+
+pytestmark = pytest.mark.without_graftd
 
 PROGRAM = """#!/usr/bin/env bash
 case "$*" in
@@ -68,8 +71,8 @@ class DocumentationChecks(unittest.TestCase):
 
     def run_checks(self, *checks):
         result = subprocess.run(
-            [sys.executable, os.path.join(HERE, "run.py"), "--root", self.directory.name, "--graftd",
-             os.path.join(self.directory.name, "graftd"), *checks],
+            [sys.executable, "-m", "docs.check", "--root", self.directory.name, "--graftd",
+             os.path.join(self.directory.name, "graftd"), *checks], cwd=REPOSITORY / "test",
             capture_output=True, text=True, check=False, timeout=60)
         if result.returncode == 77:
             self.skipTest(result.stdout)

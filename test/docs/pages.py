@@ -18,7 +18,8 @@ import os
 import re
 import subprocess
 
-REPOSITORY = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+from harness import REPOSITORY
+
 DIRECTIVE = re.compile(r"<!-- *(run|excerpt|prints)\b:? *(.*?) *-->$")
 FENCE = re.compile(r" *(```+)(.*)$")
 HEADING = re.compile(r"#{1,6} +(.*)$")

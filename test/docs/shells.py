@@ -1,6 +1,6 @@
 """Runs the shell blocks of one page from top to bottom, as a reader would, and prints the Findings.
 
-run.py starts this script in new network, mount and PID namespaces. The ports in the documentation are
+check.py starts this script in new network, mount and PID namespaces. The ports in the documentation are
 therefore free, and `pkill` cannot reach other processes. pages.py describes the directives.
 """
 
@@ -20,7 +20,8 @@ import time
 import urllib.error
 import urllib.request
 
-from docs.pages import REPOSITORY, Finding, Page
+from docs.pages import Finding, Page
+from harness import REPOSITORY
 
 TUTORIAL = "docs/getting-started/tutorial.md"
 BLOCK_TIMEOUT_S = 30.0

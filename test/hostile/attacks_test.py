@@ -1,13 +1,11 @@
-#!/usr/bin/env python3
 """Attacks a three-node cluster on loopback while a legitimate client uses it.
 
 The nodes use TLS and authentication, and have hard limits on memory and open files. The test passes if
 every attack reaches its node, no request of the legitimate client fails, there is no election, and
 each node stays within its memory budget and writes a bounded, well-formed log.
-The seed determines the schedule of the attacks, but not their timing within a node.
+The seed determines the schedule of the attacks, but not their timing within a node. `-s -vv` prints it.
 """
 
-import argparse
 import collections
 import contextlib
 import json
@@ -18,10 +16,11 @@ import re
 import resource
 import shutil
 import statistics
-import sys
 import time
 
-from harness import REPOSITORY, Cluster, Node, graftd, request, run_graftd, wait_until
+import pytest
+
+from harness import REPOSITORY, Cluster, Node, request, run_graftd, wait_until
 from hostile.attacker import plan, run_attacker, why_undelivered
 from hostile.attacks import ATTACKS, LARGE_KEYS
 from hostile.legitimate import MEMORY_GAUGE, PASSWORD, PAUSE_GAUGE, Failure, metric, run_client
@@ -274,8 +273,8 @@ def print_failures(failures, bursts, begin):
         print(f"{len(failures) - FAILURES_SHOWN} more failures are not shown")
 
 
-def run_test(options):
-    """Returns the number of failed checks and the number of all checks."""
+def run_attacks(options):
+    """Returns the list of failures for each subject."""
     start = time.monotonic()
     with Cluster(3, secure=True) as cluster:
         nodes = cluster.nodes = [LimitedNode(cluster, number) for number in range(3)]
@@ -293,7 +292,7 @@ def run_test(options):
                         for (name, user), tally in tallies.items() if (reason := why_undelivered(name, tally))],
             "client": sorted(observations.failures, key=lambda failure: failure.start),
         }
-        if options.verbose:
+        if options.verbose > 1:
             print_table(("from", "to", "attack"), *((f"{burst.start:.1f}", f"{burst.end:.1f}", burst)
                                                     for burst in bursts))
         print_measurements(nodes, tallies, observations, begin)
@@ -306,35 +305,20 @@ def run_test(options):
             for node in nodes:
                 shutil.copy(node.log_path("err"), os.path.join(LOGS, f"hostile-{node.id}.log"))
             print("\nThe logs of the nodes are in build/test-logs/hostile-node*.log.")
-    return len(failed), len(checks)
+    return checks
 
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--graftd", help="the program (default: build/release/graftd)")
-    parser.add_argument("--seconds", type=float, default=60, help="the duration of the attacks (default: 60)")
-    parser.add_argument("--seed", type=int, default=random.randrange(1 << 32), help="default: a random one")
-    parser.add_argument("--only", metavar="ATTACK[,ATTACK]", type=lambda text: text.split(","), default=[],
-                        help="run only these attacks")
-    parser.add_argument("--verbose", action="store_true", help="also print the schedule of the attacks")
-    parser.add_argument("--list", action="store_true", help="describe the attacks")
-    options = parser.parse_args()
-    if options.list:
-        print("\n".join(f"{name}\n    {attack.run.__doc__}" for name, attack in ATTACKS.items()))
-        return 0
-    if unknown := set(options.only) - ATTACKS.keys():
-        parser.error(f"unknown attack {', '.join(sorted(unknown))}; --list prints the names")
-    if options.graftd:
-        os.environ["GRAFTD"] = os.path.abspath(options.graftd)
-    if not os.access(graftd(), os.X_OK):
-        parser.error(f"{graftd()} is not an executable: build it, or pass its path with --graftd")
-    command = f"test/hostile/run.py --seed {options.seed} --seconds {options.seconds:g}"
-    command += f" --only {','.join(options.only)}" if options.only else ""
-    print(command, flush=True)
-    failed, total = run_test(options)
-    print(f"\nTo repeat this schedule: {command}\nhostile: {total - failed} passed, {failed} failed")
-    return 1 if failed else 0
+@pytest.fixture(scope="module")
+def outcome(options):
+    unknown = set(options.only) - ATTACKS.keys()
+    assert not unknown, f"the attacks are {', '.join(ATTACKS)}"
+    command = f"pytest test/hostile/attacks_test.py --seed={options.seed} --seconds={options.seconds:g}"
+    if options.only:
+        command += f" --only={','.join(options.only)}"
+    print(f"To repeat this schedule: {command}", flush=True)
+    return run_attacks(options)
 
 
-if __name__ == "__main__":
-    sys.exit(main())
+@pytest.mark.parametrize("subject", ["nodes", "logs", "attacks", "client"])
+def test_the_attacks_cause_no_failure(outcome, subject):
+    assert not outcome[subject]

@@ -1,11 +1,9 @@
-#!/usr/bin/env python3
 """Sends the requests of effect_table.py, and compares what they cost with the documented bounds.
 
 The methods come from the server's own tables, and one without a row fails. Time is the member's CPU time, so the
 load of the machine does not count. The bounds are those of docs/operations/threat-model.md and sizing.md.
 """
 
-import argparse
 import asyncio
 import concurrent.futures
 import contextlib
@@ -16,8 +14,9 @@ import pathlib
 import re
 import shutil
 import struct
-import sys
 import time
+
+import pytest
 
 from harness import REPOSITORY, Cluster, Node, wait_until
 from harness.grpc_client import Http2Connection
@@ -241,32 +240,30 @@ def check(member, method, case, tally):
     return figures
 
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("pattern", nargs="?", default="", help="run only the cases whose title matches")
-    pattern = parser.parse_args().pattern
+def all_cases():
+    for method, needs_admin in dict(methods()).items():
+        for case in CASES.get(short_name(method), []) + [denied_case(method)] * needs_admin:
+            yield pytest.param(method, case, id=f"{short_name(method)}, {case.what} ({case.store})")
+
+
+@pytest.fixture(scope="module")
+def member():
+    with Cluster(0, FLAGS) as cluster:
+        cluster.nodes.append(Member(cluster))
+        yield cluster.nodes[0]
+
+
+def test_the_table_has_the_methods_of_the_server():
     known = dict(methods())
     required = {short_name(method) for method, needs_admin in known.items() if not needs_admin}
-    if mismatch := (required - CASES.keys()) | (CASES.keys() - set(map(short_name, known))):
-        sys.exit(f"effect_table.py and the server's tables differ in {sorted(mismatch)}")
-    passed = failed = 0
-    with Cluster(0, FLAGS) as cluster:
-        member = Member(cluster)
-        cluster.nodes.append(member)
-        for method, needs_admin in known.items():
-            for case in CASES.get(short_name(method), []) + [denied_case(method)] * needs_admin:
-                title, tally = f"{short_name(method)}, {case.what} ({case.store})", Tally()
-                if not re.search(pattern, title):
-                    continue
-                try:
-                    print(f"ok      {title}: {check(member, method, case, tally)}", flush=True)
-                    passed += 1
-                except (AssertionError, OSError) as error:
-                    print(f"FAILED  {title}: {error}; replies: {dict(tally.replies)}", flush=True)
-                    failed += 1
-    print(f"effects: {passed} passed, {failed} failed")
-    return 1 if failed else 0
+    assert required <= CASES.keys() <= set(map(short_name, known))
 
 
-if __name__ == "__main__":
-    sys.exit(main())
+@pytest.mark.parametrize("method, case", list(all_cases()))
+def test_the_cost_is_bounded(member, method, case):
+    tally = Tally()
+    try:
+        print(check(member, method, case, tally))
+    except (AssertionError, OSError) as error:
+        error.add_note(f"replies: {dict(tally.replies)}")
+        raise

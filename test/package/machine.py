@@ -5,9 +5,11 @@ import shutil
 import subprocess
 import tempfile
 import time
+from unittest import SkipTest
+
+from harness import REPOSITORY
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-REPOSITORY = os.path.dirname(os.path.dirname(HERE))
 ROOT = os.path.join(REPOSITORY, "build", "debian-root-with-libraries")
 # Besides systemd, the libraries that the package depends on, because the machines cannot download them.
 ROOT_PACKAGES = "systemd-sysv,libssl3,libnghttp2-14,libsqlite3-0"
@@ -18,10 +20,6 @@ COMMAND_TIMEOUT_S = 120
 
 class Failed(Exception):
     """A command failed, which fails the test."""
-
-
-class Unsupported(Exception):
-    """This machine lacks a privilege, tool or kernel feature, so the test is skipped."""
 
 
 def run(*command, timeout=COMMAND_TIMEOUT_S):
@@ -40,10 +38,10 @@ def run(*command, timeout=COMMAND_TIMEOUT_S):
 def make_root():
     """Creates a minimal Debian 12 root file system in ROOT, unless it exists. Machines do not modify it."""
     if os.geteuid() != 0:
-        raise Unsupported("booting a test machine needs root")
+        raise SkipTest("booting a test machine needs root")
     missing = [tool for tool in REQUIRED_TOOLS if not shutil.which(tool)]
     if missing:
-        raise Unsupported(f"{', '.join(missing)} missing; scripts/install-deps.sh machines installs it")
+        raise SkipTest(f"{', '.join(missing)} missing; scripts/install-deps.sh machines installs it")
     if os.path.isdir(ROOT):
         return
     new = ROOT + ".new"
@@ -52,7 +50,7 @@ def make_root():
     try:
         run(os.path.join(REPOSITORY, "scripts", "debootstrap.sh"), new, ROOT_PACKAGES, timeout=900)
     except Failed as error:
-        raise Unsupported(f"cannot create the root file system:\n{error}") from error
+        raise SkipTest(f"cannot create the root file system:\n{error}") from error
     os.rename(new, ROOT)
 
 
@@ -65,7 +63,7 @@ class Network:
              "echo ready && exec sleep infinity"], stdout=subprocess.PIPE, stdin=subprocess.DEVNULL)
         if self.namespace_holder.stdout.readline() != b"ready\n":
             self.__exit__()
-            raise Unsupported("cannot create a network namespace with a bridge")
+            raise SkipTest("cannot create a network namespace with a bridge")
         return self
 
     def __exit__(self, *_):
@@ -120,7 +118,7 @@ class Machine:
                 return
             if self.process.poll() is not None:
                 text = self.process.stdout.read().decode()
-                raise Unsupported(f"systemd cannot run as init here:\n{text}")
+                raise SkipTest(f"systemd cannot run as init here:\n{text}")
             if time.monotonic() > deadline:
                 raise Failed(f"{self.name} did not boot:\n" + self.sh("systemctl --failed || true"))
             time.sleep(0.05)

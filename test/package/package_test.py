@@ -1,28 +1,21 @@
-#!/usr/bin/env python3
 """Builds the Debian package, checks it with lintian and installs it as docs/operations/deployment.md does.
 
-Usage: test/package/run.py [--graftd PATH] [STEP...]
-  PATH   the program to package (default: build/release/graftd)
-  STEP   part of the name of a step_* function (default: all steps)
 The test machines (machine.py) run Debian 12 with systemd and have no internet access. A step that cannot
-run here is skipped, and the exit code is then 77.
+run here is skipped.
 """
 
-import argparse
 import concurrent.futures
+import functools
 import glob
 import json
 import os
 import re
 import shutil
-import subprocess
-import sys
 import time
-import traceback
+from unittest import SkipTest
 
-from package.machine import REPOSITORY, Failed, Machine, Network, Unsupported, make_root, run
-
-HERE = os.path.dirname(os.path.abspath(__file__))
+from harness import REPOSITORY, graftd, waiting
+from package.machine import Machine, Network, make_root, run
 
 PAGE = os.path.join(REPOSITORY, "docs", "operations", "deployment.md")
 OUTPUT = os.path.join(REPOSITORY, "build", "package")
@@ -40,18 +33,14 @@ def documented_script(where):
     return "".join(found)
 
 
-def wait_until(description, condition, deadline_s=30.0):
-    deadline = time.monotonic() + deadline_s
-    while not condition():
-        assert time.monotonic() < deadline, f"{description} did not happen within {deadline_s} s"
-        time.sleep(0.1)
+wait_until = functools.partial(waiting.wait_until, deadline_s=30.0, interval_s=0.1)
 
 
 def package():
     """Returns the path of the main package (not the one with debug symbols)."""
     paths = glob.glob(os.path.join(OUTPUT, "graftd_*.deb"))
     if not paths:
-        raise Unsupported("there is no package")
+        raise SkipTest("there is no package")
     return paths[0]
 
 
@@ -66,11 +55,11 @@ def vizor_node_count(machine):
     return len(json.loads(text)["state"].get("nodes") or {})
 
 
-def step_01_the_package_builds(options):
+def test_01_the_package_builds():
     shutil.rmtree(OUTPUT, ignore_errors=True)
     if not shutil.which("dh"):
-        raise Unsupported("debhelper is missing; scripts/install-deps.sh machines installs it")
-    run(os.path.join(REPOSITORY, "scripts", "package.sh"), "--binary", options.graftd,
+        raise SkipTest("debhelper is missing; scripts/install-deps.sh machines installs it")
+    run(os.path.join(REPOSITORY, "scripts", "package.sh"), "--binary", graftd(),
         timeout=600)
     size = os.path.getsize(package())
     symbols = os.path.getsize(glob.glob(os.path.join(OUTPUT, "graftd-dbgsym_*.deb"))[0])
@@ -78,20 +67,20 @@ def step_01_the_package_builds(options):
     assert size < PACKAGE_BYTES_MAX, size
 
 
-def step_02_lintian_reports_no_warnings(_):
+def test_02_lintian_reports_no_warnings():
     if not shutil.which("lintian"):
-        raise Unsupported("lintian is missing; scripts/install-deps.sh machines installs it")
+        raise SkipTest("lintian is missing; scripts/install-deps.sh machines installs it")
     print(run("lintian", "--allow-root", "--fail-on", "error,warning", package()), end="")
 
 
-def step_02_the_package_depends_on_the_shared_libraries(_):
+def test_02_the_package_depends_on_the_shared_libraries():
     depends = run("dpkg-deb", "--field", package(), "Depends")
     for name in ("libssl3", "libnghttp2-14", "libsqlite3-0", "libcrypt1"):
         assert re.search(rf"\b{name} \(>= ", depends), depends
 
 
-def step_03_the_examples_use_existing_flags(options):
-    help_text = run(options.graftd, "node", "--help-all")
+def test_03_the_examples_use_existing_flags():
+    help_text = run(graftd(), "node", "--help-all")
     files = glob.glob(os.path.join(REPOSITORY, "container/debian/examples/**/*.conf"),
                       recursive=True)
     assert files
@@ -101,7 +90,7 @@ def step_03_the_examples_use_existing_flags(options):
                 assert f"\n  -{flag} " in help_text, f"{file}: there is no flag {flag}"
 
 
-def step_04_three_members_on_one_machine(_):
+def test_04_three_members_on_one_machine():
     make_root()
     script = documented_script("on a machine alone")
     commands = len(script.splitlines())
@@ -183,7 +172,7 @@ def check_reinstall_and_remove(machine, endpoints):
     machine.sh("ls /var/lib/graftd-archive/*/*")
 
 
-def step_05_three_machines(_):
+def test_05_three_machines():
     make_root()
     names = ("kv1", "kv2", "kv3")
     with Network() as network, concurrent.futures.ThreadPoolExecutor(len(names)) as pool:
@@ -213,35 +202,3 @@ def step_05_three_machines(_):
         finally:
             for machine in machines:
                 machine.__exit__()
-
-
-def main():
-    parser = argparse.ArgumentParser()
-    parser.add_argument("--graftd", default=os.path.join(REPOSITORY, "build", "release", "graftd"))
-    parser.add_argument("steps", nargs="*")
-    options = parser.parse_args()
-    options.graftd = os.path.abspath(options.graftd)
-    passed, skipped = 0, 0
-    for name, step in sorted(globals().items()):
-        if not name.startswith("step_") or options.steps and not any(
-                part in name for part in options.steps):
-            continue
-        begin = time.monotonic()
-        try:
-            step(options)
-        except Unsupported as error:
-            print(f"SKIPPED {name}: {error}", flush=True)
-            skipped += 1
-            continue
-        except (Failed, AssertionError, subprocess.SubprocessError, OSError, LookupError):
-            traceback.print_exc()
-            print(f"FAILED {name}\npackage: {passed} passed, 1 failed")
-            return 1
-        passed += 1
-        print(f"ok     {name} ({time.monotonic() - begin:.1f} s)", flush=True)
-    print(f"package: {passed} passed, 0 failed, {skipped} skipped")
-    return 77 if skipped else 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())

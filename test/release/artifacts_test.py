@@ -1,8 +1,5 @@
-#!/usr/bin/env python3
 """Runs scripts/release.sh, and installs each artifact as docs/operations/installation.md does.
 
-Usage: test/release/artifacts.py [OPTION...]
-  OPTION   passed to scripts/release.sh
 Needs root. Uses the graftd binary in $GRAFTD or build/release and the graftd-static beside it, and replaces build/dist.
 """
 
@@ -11,12 +8,12 @@ import os
 import pathlib
 import re
 import subprocess
-import sys
 import tarfile
 import tempfile
 
-from machine import run
-from release.common import BASE_IMAGE, GRAFTD, REPOSITORY, documented, fresh_docker, fresh_machine, run_suite
+from harness import REPOSITORY, graftd
+from package.machine import run
+from release.common import BASE_IMAGE, documented, fresh_docker, fresh_machine
 
 DIST = REPOSITORY / "build/dist"
 SUBCOMMANDS = {"graftd": ["node"], "raft-demo": ["node"], "raft-client": ["client"], "vizor": ["vizor", "serve"],
@@ -38,18 +35,18 @@ def check_rejections():
         directory = pathlib.Path(name)
         directory.chmod(0o755)  # apt reads its sources as another user.
         for program in ("graftd", "graftd-static"):
-            (directory / program).symlink_to(GRAFTD)
+            (directory / program).symlink_to(graftd())
         expect("is not self-contained", directory / "graftd")
         # The only source of this configuration offers a newer OpenSSL.
         (directory / "Packages").write_text("Package: libssl-dev\nVersion: 99\nArchitecture: all\n")
         (directory / "sources.list").write_text(f"deb [trusted=yes] file:{directory} ./\n")
         (directory / "apt.conf").write_text(f'Dir::Etc::SourceList "{directory}/sources.list";\n'
                                             'Dir::Etc::SourceParts "/dev/null";\n')
-        expect('apt-get install libssl-dev"', GRAFTD, APT_CONFIG=str(directory / "apt.conf"))
+        expect('apt-get install libssl-dev"', graftd(), APT_CONFIG=str(directory / "apt.conf"))
         (directory / "graftd-static").unlink()
-        version = run(GRAFTD, "version").splitlines()[1].split()[1].encode()
+        version = run(graftd(), "version").splitlines()[1].split()[1].encode()
         (directory / "graftd-static").write_bytes(
-            pathlib.Path(GRAFTD + "-static").read_bytes().replace(version, b"2" + version[1:]))
+            pathlib.Path(graftd() + "-static").read_bytes().replace(version, b"2" + version[1:]))
         (directory / "graftd-static").chmod(0o755)
         expect("not the version of libssl-dev", directory / "graftd")
 
@@ -91,18 +88,15 @@ def check_images(version):
             assert docker.docker("run", "--rm", "graftd-etcd", program, "version").startswith("etcdctl version")
 
 
-def main():
-    build = json.loads(run(GRAFTD, "version", "-json"))
+def test_each_artifact_installs_as_documented(options):
+    build = json.loads(run(graftd(), "version", "-json"))
     with fresh_docker() as docker:
         docker.script("base-image.sh", BASE_IMAGE)
-        print(docker.script("release.sh", "--base", BASE_IMAGE, "--binary", GRAFTD, *sys.argv[1:]), end="")
+        flags = options.release_flags.split()
+        print(docker.script("release.sh", "--base", BASE_IMAGE, "--binary", graftd(), *flags), end="")
     check_rejections()
     check_contents(build["libraries"])
     check_installation("Tarball", "graftd-*-linux-*", build["version"],
                        "cd graftd-*/; test -s LICENSES.txt; ./etcd --version | grep '^etcd Version'")
     check_installation("Debian package", "graftd_*.deb", build["version"], "systemctl cat graftd@node0")
     check_images(build["version"])
-
-
-if __name__ == "__main__":
-    run_suite("release", main)

@@ -1,16 +1,13 @@
 """Helpers for the tests of this directory, which use the machines of test/package and the daemon of test/docker."""
 
 import contextlib
-import os
-import pathlib
 import re
-import sys
+from unittest import SkipTest
 
-import daemon
-import machine
+from docker import daemon
+from harness import REPOSITORY
+from package import machine
 
-REPOSITORY = pathlib.Path(__file__).resolve().parents[2]
-GRAFTD = os.path.abspath(os.environ.get("GRAFTD", REPOSITORY / "build/release/graftd"))
 BASE_IMAGE = "graftd-base"
 
 
@@ -23,7 +20,7 @@ def documented(heading, path="docs/operations/installation.md"):
 def fresh_docker():
     """Returns a context manager for a Docker daemon without images."""
     if reason := daemon.skip_reason():
-        raise daemon.Unsupported(reason)
+        raise SkipTest(reason)
     return daemon.DockerDaemon()
 
 
@@ -35,13 +32,3 @@ def fresh_machine(*files):
         for file in files:
             system.copy_in(file)
         yield system
-
-
-def run_suite(name, test):
-    """Calls `test`, and exits with 77 (skipped) if this machine cannot run it."""
-    try:
-        test()
-    except (daemon.Unsupported, machine.Unsupported) as error:
-        print(f"{name}: SKIPPED: {error}")
-        sys.exit(77)
-    print(f"{name}: passed")

@@ -1,16 +1,14 @@
-#!/usr/bin/env python3
 """Runs etcd-compose.yaml, which is written for etcd, with the image graftd-etcd.
 
-Usage: test/release/etcd_compose.py
-Needs root and docker-compose. Uses the graftd binary in $GRAFTD or build/release.
+Needs root and docker-compose.
 """
 
 import functools
 import shutil
+from unittest import SkipTest
 
-from daemon import Unsupported
-from harness import wait_until
-from release.common import BASE_IMAGE, GRAFTD, fresh_docker, run_suite
+from harness import graftd, wait_until
+from release.common import BASE_IMAGE, fresh_docker
 
 
 def check_deployment(compose):
@@ -33,12 +31,12 @@ def check_deployment(compose):
         assert etcdctl(service, "get", "color", "--print-value-only") == "blue", service
 
 
-def main():
+def test_a_compose_file_for_etcd_runs_graftd():
     if not shutil.which("docker-compose"):
-        raise Unsupported("docker-compose is missing; scripts/install-deps.sh machines installs it")
+        raise SkipTest("docker-compose is missing; scripts/install-deps.sh machines installs it")
     with fresh_docker() as docker:
         docker.script("base-image.sh", BASE_IMAGE)
-        docker.script("build.sh", "--only-ours", "--base", BASE_IMAGE, "--binary", GRAFTD)
+        docker.script("build.sh", "--only-ours", "--base", BASE_IMAGE, "--binary", graftd())
         compose = functools.partial(docker.run, "env", "IMAGE=graftd-etcd", "docker-compose",
                                     "-f", "test/release/etcd-compose.yaml")
         try:
@@ -46,7 +44,3 @@ def main():
         except Exception:
             print(compose("logs", "--no-color", "--tail=15"))
             raise
-
-
-if __name__ == "__main__":
-    run_suite("compose", main)

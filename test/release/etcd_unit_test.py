@@ -1,18 +1,16 @@
-#!/usr/bin/env python3
 """Installs Debian's etcd on a fresh system, replaces its binary with graftd, and runs the unchanged unit.
 
-Usage: test/release/etcd_unit.py
-Needs root and apt's mirror. Uses the graftd binary in $GRAFTD or build/release.
+Needs root and apt's mirror.
 """
 
 import os
 import pathlib
 import subprocess
 import tempfile
+from unittest import SkipTest
 
-from harness import wait_until
-from machine import Unsupported
-from release.common import GRAFTD, documented, fresh_machine, run_suite
+from harness import graftd, wait_until
+from release.common import documented, fresh_machine
 
 GET = "etcdctl get color --print-value-only"
 
@@ -48,14 +46,14 @@ def check_empty_directory_and_settings(system):
     assert system.sh(f"export ETCDCTL_ENDPOINTS=127.0.0.1:4001; {GET}; etcdctl put color red; {GET}") == "OK\nred\n"
 
 
-def main():
+def test_the_unit_of_etcd_runs_graftd():
     with tempfile.TemporaryDirectory() as packages:
         download = subprocess.run(["apt-get", "download", "etcd-server", "etcd-client"], cwd=packages,
                                   capture_output=True, text=True, check=False)
         if download.returncode != 0:
-            raise Unsupported(f"cannot download Debian's etcd: {download.stderr}")
-        with fresh_machine(GRAFTD, *pathlib.Path(packages).iterdir()) as system:
-            system.sh(f"install {os.path.basename(GRAFTD)} /usr/local/bin/graftd\n"
+            raise SkipTest(f"cannot download Debian's etcd: {download.stderr}")
+        with fresh_machine(graftd(), *pathlib.Path(packages).iterdir()) as system:
+            system.sh(f"install {os.path.basename(graftd())} /usr/local/bin/graftd\n"
                       "printf '127.0.0.1 localhost\\n::1 localhost\\n' >/etc/hosts; dpkg -i etcd-*.deb")
             try:
                 check_migration(system)
@@ -64,7 +62,3 @@ def main():
             except Exception:
                 print(system.sh("journalctl -u etcd -n 30 -o cat"))
                 raise
-
-
-if __name__ == "__main__":
-    run_suite("systemd", main)

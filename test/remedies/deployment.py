@@ -101,9 +101,9 @@ class Machine(Member):
 class Deployment(SwapCluster):
     """The `members` are those that must serve in the end."""
 
-    def __init__(self, mode, test):
+    def __init__(self, mode):
         super().__init__(0)
-        self.mode, self.test = mode, test
+        self.mode = mode
         self.machines = []  # Also those that are no longer members.
         self.numbers = itertools.count()
         self.acknowledged = set()

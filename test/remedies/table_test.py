@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Checks that table.py and the advice in the product's string literals correspond to each other.
 
 A literal counts as advice if it has one of the words in ADVICE. Exactly one literal must have the words of each row.
@@ -6,7 +5,8 @@ A literal counts as advice if it has one of the words in ADVICE. Exactly one lit
 
 import pathlib
 import re
-import sys
+
+import pytest
 
 from harness import REPOSITORY
 from remedies.table import ARCHIVE_REMEDIES, NOT_REMEDIES, REMEDIES
@@ -57,5 +57,7 @@ def find_problems(texts):
         yield f"{place}: this advice has no row in test/e2e/remedies/table.py: {text}"
 
 
-if __name__ == "__main__":
-    sys.exit("\n".join(find_problems(list(literals()))) or 0)
+@pytest.mark.without_graftd
+def test_every_advice_has_a_row_and_every_row_has_a_message():
+    problems = list(find_problems(list(literals())))
+    assert not problems, "\n".join(problems)

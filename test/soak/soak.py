@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Runs a whole deployment under load and faults, and checks for lost writes, false reports and resource leaks.
 
 Usage: scripts/soak.sh [--minutes N] [--seed N] [--only FAULT[,FAULT]]
@@ -38,8 +37,6 @@ from soak.deployment import NODES, RECOVERY_TIMEOUT_S, Deployment
 from soak.gauges import Gauges, anonymous_memory, descriptors, disk, memory
 from soak.nemesis import FAULTS, SMALL_KEY, SMALL_VALUE, Nemesis
 from soak.registers import Clients, now_us
-
-HERE = os.path.dirname(os.path.abspath(__file__))
 
 KEYS = 200
 # If a step takes longer than this, the status and stderr of every node are printed.
@@ -229,7 +226,7 @@ class Soak:
         return 1 if leaks else 0
 
 
-def main():
+def main(arguments=None):
     parser = argparse.ArgumentParser(description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--minutes", type=float, default=120)
@@ -239,7 +236,7 @@ def main():
                         help="size of the objects (default: %(default)s)")
     parser.add_argument("--memory", type=objects.parse_size, default="224MiB", metavar="SIZE",
                         help="RLIMIT_DATA of each member (default: %(default)s)")
-    options = parser.parse_args()
+    options = parser.parse_args(arguments)
     if unknown := set(options.only) - set(FAULTS):
         parser.error(f"unknown faults {sorted(unknown)}; choose from {', '.join(FAULTS)}")
     return Soak(options).run()

@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Differential test: sends the same random requests to etcd and graftd and compares the responses.
 
 Usage: PYTHONPATH=test python3 -m e2e.etcd.pair ETCD_PORT GRAFTD_PORT [--steps N] [--seed N]

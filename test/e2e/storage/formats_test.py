@@ -1,4 +1,3 @@
-#!/usr/bin/env python3
 """Tests that this version opens the data directories and backups of every frozen format.
 
 Each directory in test/fixtures/formats was recorded once and must never change. To record a new format:
