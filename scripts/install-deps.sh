@@ -30,15 +30,16 @@ required=(g++:g++ cmake:cmake ninja-build:ninja ccache:ccache protobuf-compiler:
   libjemalloc-dev:jemalloc/jemalloc.h libyaml-cpp-dev:yaml-cpp/yaml.h)
 # If one of these cannot be installed, the tests that need it are skipped.
 optional=()
+pytest=(python3-pytest:pytest.py python3-pytest-xdist:xdist.py)
 for group in "$@"; do
   case $group in
     test)
-      required+=(python3:python3 git:git curl:curl iproute2:tc nftables:nft procps:ps)
+      required+=(python3:python3 git:git curl:curl iproute2:tc nftables:nft procps:ps "${pytest[@]}")
       optional+=(mold:mold libtcmalloc-minimal4:libtcmalloc_minimal.so.4 etcd-client:etcdctl)
       ;;
     lint) required+=(python3:python3 perl:perl git:git clang-format-19:clang-format-19) ;;
     e2e)
-      required+=(python3:python3 curl:curl iproute2:tc nftables:nft procps:ps openssl:openssl nodejs:node
+      required+=(python3:python3 curl:curl iproute2:tc nftables:nft procps:ps openssl:openssl nodejs:node "${pytest[@]}"
         npm:npm chromium:chromium zopfli:zopfli)  # The previous release needs zopfli.
       optional+=(zsh:zsh fish:fish mandoc:mandoc sslscan:sslscan tcpdump:tcpdump etcd-server:etcd
         etcd-client:etcdctl faketime:faketime strace:strace)
@@ -71,12 +72,16 @@ for group in "$@"; do
   esac
 done
 
+# apt installs modules only for the system's Python, which scripts/pytest.sh therefore prefers.
+python=python3
+! command -v apt-get >/dev/null || python=/usr/bin/python3
+
 is_installed() {
   [ "$(dpkg-query -W -f='${db:Status-Status}' "${1%:*}" 2>/dev/null)" != installed ] || return 0
   case $1 in
     *:*.h | *:*.hpp) g++ -E -x c++ - <<<"#if !__has_include(<${1#*:}>)"$'\n#error\n#endif' ;;
     *:lib*.so*) [ -e "$(g++ -print-file-name="${1#*:}")" ] ;;
-    *:*.py) python3 -c "import $(basename "${1#*:}" .py)" ;;
+    *:*.py) "$python" -c "import $(basename "${1#*:}" .py)" ;;
     *:*) PATH=$PATH:/usr/sbin:/sbin command -v "${1#*:}" ;;
     *) false ;;
   esac >/dev/null 2>&1

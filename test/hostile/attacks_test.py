@@ -319,6 +319,7 @@ def outcome(options):
     return run_attacks(options)
 
 
+@pytest.mark.serial
 @pytest.mark.parametrize("subject", ["nodes", "logs", "attacks", "client"])
 def test_the_attacks_cause_no_failure(outcome, subject):
     assert not outcome[subject]

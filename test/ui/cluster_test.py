@@ -6,12 +6,16 @@ import subprocess
 import tempfile
 import unittest
 
+import pytest
+
 from harness import REPOSITORY, Cluster, Vizor
 
 RUN = os.path.join(REPOSITORY, "test", "ui", "browser", "run.mjs")
 SCREENSHOTS = os.path.join(os.path.dirname(RUN), "screenshots.mjs")
 
 
+@pytest.mark.serial
+@pytest.mark.usefixtures("io_threads")
 class WebUi(unittest.TestCase):
     def test_the_web_ui_shows_a_leader_change_and_escapes_hostile_keys(self):
         with Cluster(3) as cluster, Vizor(cluster.directory) as vizor:

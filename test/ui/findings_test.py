@@ -16,6 +16,8 @@ import threading
 import time
 import unittest
 
+import pytest
+
 from harness import Cluster, Vizor, chaos, fake_time, request, slow_disk, wait_until
 
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -38,6 +40,8 @@ class Relay(http.server.BaseHTTPRequestHandler):
         pass
 
 
+@pytest.mark.serial
+@pytest.mark.usefixtures("io_threads")
 class Findings(unittest.TestCase):
     def start(self, secure=False):
         """Starts vizor, a browser and a cluster under load."""

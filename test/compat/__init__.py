@@ -1,0 +1,1 @@
+"""Tests with programs and libraries that were written for etcd."""

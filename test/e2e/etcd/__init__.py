@@ -1,0 +1,1 @@
+"""Tests of `graftd etcd` and etcd's API."""

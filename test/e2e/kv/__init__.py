@@ -1,0 +1,1 @@
+"""Tests of keys, transactions, leases and locks."""

@@ -1,0 +1,1 @@
+"""Tests of forming a cluster and changing its members."""

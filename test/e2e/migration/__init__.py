@@ -1,0 +1,1 @@
+"""Tests of the move from etcd and back."""

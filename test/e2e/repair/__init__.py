@@ -1,0 +1,1 @@
+"""Tests of how members find and repair damage."""

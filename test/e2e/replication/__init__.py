@@ -1,0 +1,1 @@
+"""Tests of replication under faults and restarts."""

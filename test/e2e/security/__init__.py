@@ -1,0 +1,1 @@
+"""Tests of TLS, users and permissions."""

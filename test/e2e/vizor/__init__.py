@@ -1,0 +1,1 @@
+"""Tests of vizor without a browser."""

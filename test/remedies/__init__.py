@@ -1,0 +1,1 @@
+"""Tests that follow the advice in graftd's messages."""

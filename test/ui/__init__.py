@@ -1,0 +1,1 @@
+"""Tests of the web UI against real clusters."""
