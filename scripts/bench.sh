@@ -16,4 +16,4 @@ if [ -z "${GRAFTD:-}" ] && [[ " $* " != *' --help '* ]]; then
     cmake --build --preset release --target graftd
   ) >&2
 fi
-exec python3 "$repository/test/bench/compare.py" "$@"
+PYTHONPATH=$repository/test exec python3 -m bench.compare "$@"

@@ -49,7 +49,7 @@ for my $path (glob("$root/test/*/*_test.cpp $root/test/*/*/*_test.cpp")) {
   my $text = read_file($path);
   record_test($1, $file) while $text =~ /TEST_CASE(?:\(|_FIXTURE\(\s*\w+,)\s*"((?:$id(?:, )?)+):/g;
 }
-for my $path (glob("$root/test/e2e/*_test.py")) {
+for my $path (glob("$root/test/e2e/*/*_test.py")) {
   my ($file) = $path =~ m{([^/]+)$};
   my $text = read_file($path);
   record_test($1, $file) while $text =~ /\bdef test_((?:${id}_)+)/g;

@@ -15,14 +15,14 @@ reset_tree() {
 0 scenarios in `test/scenarios`, 0 mutants in `test/mutants`, must detect 0 of the
 mutants, 0 seeds on the disk model, 0 seeds on real storage
 END
-  mkdir -p "$tree"/docs/{internals,reference} "$tree"/test/{core,e2e,mutants,scenarios/log,sim}
+  mkdir -p "$tree"/docs/{internals,reference} "$tree"/test/{core,e2e/kv,mutants,scenarios/log,sim}
   touch "$tree/test/scenarios/log/C1_C2_a.scenario"
   printf 'set(seeds 60)\nset(seeds 9000)\nset(seeds_storage 7)\nset(seeds_stream 8)\n' \
     >"$tree/test/sim/CMakeLists.txt"
   printf '== V1_b\nvizor one-vote\n' >"$tree/test/mutants/elections.mutants"
   printf 'TEST_CASE_FIXTURE(F, "K5: c") {}\nTEST_CASE("C21: c") {}\nTEST_CASE(\n    "C21, M7: d") {}\n' \
     >"$tree/test/core/c_test.cpp"
-  printf 'def test_S15_K5_e(self):\n' >"$tree/test/e2e/e_test.py"
+  printf 'def test_S15_K5_e(self):\n' >"$tree/test/e2e/kv/e_test.py"
   printf '  require(yes, "one vote a term (V3, V4)", where);\n' >"$tree/test/sim/f.cpp"
   printf 'Of the bugs in `test/mutants`, 0 break a property. The suite `sim-full` plays 0 of them.\n' \
     >"$tree/docs/reference/invariants.md"

@@ -82,7 +82,7 @@ run_thread() {
   for name in "${units[@]}"; do
     run_suite $dir "$name" "${no_aslr[@]}" "$dir/test/$name"
   done
-  run_suite $dir e2e "${no_aslr[@]}" test/e2e/run.py --graftd $dir/graftd
+  run_suite $dir e2e "${no_aslr[@]}" env GRAFTD="$PWD/$dir/graftd" scripts/pytest.sh -n 4 test/e2e
 }
 
 for kind in "${kinds[@]}"; do

@@ -9,12 +9,9 @@ import logging
 import os
 import re
 import shutil
-import sys
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
-sys.path.insert(0, str(ROOT / "test" / "docs"))
-from links import IMAGE_SUFFIXES  # noqa: E402
 from pages import all_pages  # noqa: E402
 
 INDEX = "docs/README.md"

@@ -5,8 +5,9 @@
 set -eu
 repository=$(cd "$(dirname "$0")/.." && pwd)
 cd "$repository"
-case " $* " in *' --help '*) exec python3 test/soak/soak.py --help ;; esac
+export PYTHONPATH=$repository/test
+case " $* " in *' --help '*) exec python3 -m soak.soak --help ;; esac
 scripts/install-deps.sh e2e
 cmake --preset release >/dev/null
 cmake --build --preset release --target graftd | tail -n 1
-exec python3 test/soak/soak.py "$@"
+exec python3 -m soak.soak "$@"

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Builds the commit that test/previous-release.txt names, and runs a command with the path of that
 # graftd in GRAFTD_BEFORE.
-# Usage: scripts/with-previous-release.sh test/e2e/run.py upgrade
+# Usage: scripts/with-previous-release.sh pytest -k upgrade
 set -eu
 cd "$(dirname "$0")/.."
 

@@ -26,6 +26,7 @@ import threading
 import time
 import typing
 import uuid
+from xml.etree import ElementTree
 
 REPOSITORY = pathlib.Path(__file__).resolve().parent.parent
 LOGS = REPOSITORY / "build" / "test-logs"
@@ -34,6 +35,9 @@ EXIT_SKIPPED = 77  # Automake's convention: the job cannot run on this machine
 POOL_SIZE = len(os.sched_getaffinity(0)) + 1  # the end-to-end tests wait for most of their time
 NO_ALARMS = {"GRAFTD_NO_ALARMS": "1"}
 NO_THREADS = {"GRAFTD_HTTP_THREADS": "0"}  # the default below four cores
+WORKERS = "--numprocesses=4"  # of one run of pytest; the tests wait for most of their time
+STEPS = ("--exitfirst", "--capture=no")  # for long tests that build on each other and print their progress
+PAGES = "test/docs/pages_test.py"
 GRACE_S = 10  # how long interrupted processes may clean up before they are killed
 # Every process of this run inherits this variable, which names its job. A process group would not do, because Ninja,
 # the browser and some tests start their own.
@@ -54,6 +58,7 @@ class Job:
     timeout_s: float = 3600
     directory: pathlib.Path = REPOSITORY
     environment: dict = dataclasses.field(default_factory=dict)
+    is_pytest: bool = False  # if so, the counts come from its JUnit report
 
 
 @dataclasses.dataclass
@@ -79,6 +84,7 @@ class Result:
     passed: int = 0
     failed: int = 0
     skipped: int = 0
+    skip_reasons: list = dataclasses.field(default_factory=list)
 
 
 def ctest_jobs(label):
@@ -124,58 +130,64 @@ def command(name, *arguments, **options):
     return lambda build: [Job(name, list(arguments), **options)]
 
 
+def pytest_job(name, *arguments, program="scripts/pytest.sh", **options):
+    return Job(name, [*program.split(), *arguments, "--verbose"], is_pytest=True, **options)
+
+
+def pytest_suite(name, *arguments, **options):
+    """Returns a Suite.jobs function for a suite that consists of one run of pytest."""
+    return lambda build: [pytest_job(name, *arguments, **options)]
+
+
 def lint_jobs(build):
-    commands = {name: [f"scripts/{name}.sh"]
-                for name in ("lint", "lint_test", "check-reliability", "check-reliability_test")}
-    commands["docs_links_and_flags"] = ["test/docs/run.py", "--graftd", build / "graftd", "links", "flags"]
-    commands["remedies_table"] = ["test/e2e/remedies/scan.py"]
-    return [Job(name, argv, exclusive=False) for name, argv in commands.items()] + ctest_jobs("lint")(build)
+    scripts = ("lint", "lint_test", "check-reliability", "check-reliability_test")
+    return [*(Job(name, [f"scripts/{name}.sh"], exclusive=False) for name in scripts),
+            pytest_job("docs_links_and_flags", PAGES, "-k", "not test_commands", exclusive=False),
+            pytest_job("remedies_table", "test/remedies/table_test.py", exclusive=False),
+            Job("pytest_collection", ["scripts/pytest.sh", "--collect-only", "-qq", "test"], exclusive=False),
+            *ctest_jobs("lint")(build)]
 
 
 def e2e_jobs(_build):
-    return [Job("e2e", ["test/e2e/run.py", "--only", "parallel"], exclusive=False),
-            Job("e2e_serial", ["test/e2e/run.py", "--only", "serial"]),
-            Job("e2e_no_threads", ["test/e2e/run.py", "--only", "short"], environment=NO_THREADS)]
+    return [pytest_job("e2e", "test/e2e", WORKERS, "-m", "not short and not serial", exclusive=False),
+            pytest_job("e2e_serial", "test/e2e", "-m", "serial and not short"),
+            pytest_job("e2e_no_threads", "test/e2e", WORKERS, "-m", "short", environment=NO_THREADS)]
 
 
 def ui_jobs(_build):
     """The tests check frame times and the health of real clusters, which other jobs would disturb."""
-    names = sorted(path.name.removesuffix("_test.py") for path in REPOSITORY.glob("test/ui/*_test.py"))
-    return [Job("ui", ["test/ui/run.sh"]),
-            *(Job(f"ui_{name}", ["test/ui/run.sh", name], environment={"GRAFTD_HTTP_THREADS": "3"}) for name in names)]
+    return [Job("ui", ["test/ui/run.sh"]),  # It also installs the tools of the next job.
+            pytest_job("ui_clusters", "test/ui")]
 
 
 def static_jobs(_build):
     return [Job("shellcheck", ["scripts/shellcheck.sh"], False), Job("flake8", ["flake8"], False)]
 
 
-def tutorial_jobs(build):
-    return [Job("tutorial", ["test/docs/run.py", "--graftd", build / "graftd", "commands", "tutorial.md"])]
-
-
-def docs_jobs(build):
-    return [Job("docs_commands", ["test/docs/run.py", "--graftd", build / "graftd", "--invert", "commands",
-                                  "tutorial.md"], False),
-            Job("docs_runner", ["test/docs/run_test.py"], False)]
+def docs_jobs(_build):
+    return [pytest_job("docs_commands", f"{PAGES}::test_commands", "--numprocesses=2", "-k", "not tutorial.md", "-raP",
+                       exclusive=False),
+            pytest_job("docs_runner", "test/docs/check_test.py", exclusive=False)]
 
 
 def hostile_jobs(_build):
-    return [Job("hostile", ["test/hostile/run.py"], timeout_s=600), Job("effects", ["test/hostile/effects.py"])]
+    return [pytest_job("hostile", "test/hostile/attacks_test.py", "--capture=no", timeout_s=600),
+            pytest_job("effects", "test/hostile/effects_test.py", "--capture=no")]
 
 
 def timing_jobs(_build):
     measured = {"GRAFTD_GOALS": "1"}
-    return [Job("timings_vizor", ["test/e2e/run.py", "vizor_load"], environment=measured),
+    return [pytest_job("timings_vizor", "test/e2e/vizor/vizor_load_test.py", "--capture=no", environment=measured),
             Job("timings_ui", ["test/ui/run.sh", "performance", "frames", "live"], environment=measured)]
 
 
-def compat_jobs(name, script, exclusive=False):
-    return command(name, "test/compat/with-tools.sh", script, exclusive=exclusive)
+def compat_jobs(name, path, exclusive=False):
+    return pytest_suite(name, path, *STEPS, program="test/compat/with-tools.sh", exclusive=exclusive)
 
 
 def kubeadm_jobs(build):
     return [job for name in ("kubeadm", "kubeadm_migration")
-            for job in compat_jobs(name, f"test/compat/{name}.py", exclusive=True)(build)]
+            for job in compat_jobs(name, f"test/compat/{name}_test.py", exclusive=True)(build)]
 
 
 UNIT_TESTS = ("graftd_unit_tests",)
@@ -196,69 +208,71 @@ SUITES = [
     Suite("unit", "short", "the unit tests of every module", unit_jobs, targets=UNIT_TESTS),
     Suite("scenarios", "short", "scripted Raft scenarios", in_background(ctest_jobs("scenarios")),
           targets=("graftd_scenarios",)),
-    Suite("tutorial", "short", "the commands of the tutorial", tutorial_jobs),
+    Suite("tutorial", "short", "the commands of the tutorial",
+          pytest_suite("tutorial", f"{PAGES}::test_commands", "-k", "tutorial.md", "-raP")),
     Suite("e2e-short", "short", "end-to-end tests of every subcommand and every guarantee",
-          command("e2e_short", "test/e2e/run.py", "--only", "short")),
+          pytest_suite("e2e_short", "test/e2e", WORKERS, "-m", "short")),
     Suite("runner", "extended", "the test runner counts test cases and ends its jobs",
-          command("run_test", "test/run_test.py", exclusive=False), targets=()),
+          pytest_suite("run_test", "test/run_test.py", "test/conftest_test.py", exclusive=False), targets=()),
     Suite("lint", "extended", "formatting, layering, and links and flags in the documentation",
           in_background(lint_jobs), ("lint",)),
     Suite("static", "packaging", "ShellCheck on the shell scripts and flake8 on the Python code", static_jobs,
           ("static",), targets=()),
     Suite("no-threads", "simulation", "all end-to-end tests without I/O threads",
-          command("no-threads", "test/e2e/run.py", environment=NO_THREADS), ("e2e",), targets=E2E_PROGRAMS),
+          pytest_suite("no-threads", "test/e2e", WORKERS, environment=NO_THREADS), ("e2e",), targets=E2E_PROGRAMS),
     Suite("sim-full", "simulation", "up to 12,600 simulator seeds", ctest_jobs("sim-full"), targets=SIMULATORS),
     Suite("mutants", "simulation", "injected bugs that the scenarios or the simulator must catch",
           ctest_jobs("mutants"), preset="mutants", targets=("graftd_sim", "graftd_scenarios", "scenarios_test")),
     Suite("upgrade", "compatibility", "a rolling upgrade from the commit in test/previous-release.txt",
-          command("upgrade", "scripts/with-previous-release.sh", "test/e2e/run.py", "upgrade", environment=NO_ALARMS),
-          ("e2e",)),
+          pytest_suite("upgrade", "test/e2e", WORKERS, "-k", "upgrade", environment=NO_ALARMS,
+                       program="scripts/with-previous-release.sh scripts/pytest.sh"), ("e2e",)),
     Suite("model-check", "compatibility", "longer model checks of the etcd API under faults, on graftd and etcd",
-          command("model-check", "test/e2e/run.py", "model_check",
-                  environment={"GRAFTD_MODEL_CHECK_SECONDS": "60", **NO_ALARMS}), ("e2e",), targets=E2E_PROGRAMS),
+          pytest_suite("model-check", "test/e2e/model/model_check_test.py",
+                       environment={"GRAFTD_MODEL_CHECK_SECONDS": "60", **NO_ALARMS}), ("e2e",), targets=E2E_PROGRAMS),
     Suite("call-lifecycle", "compatibility", "how calls begin and end at starts, stops and denials, on graftd and etcd",
-          command("call-lifecycle", "test/compat/call_lifecycle.py", timeout_s=900), ("e2e",)),
+          pytest_suite("call-lifecycle", "test/compat/call_lifecycle_test.py", timeout_s=900), ("e2e",)),
     Suite("restarts", "simulation", "1,000 restarts with random data, and clients that call as soon as a port opens",
-          command("restarts", "test/e2e/run.py", "restart_test", environment={"GRAFTD_RESTARTS": "1000", **NO_ALARMS}),
-          ("e2e",)),
+          pytest_suite("restarts", "test/e2e/replication/restart_test.py", WORKERS,
+                       environment={"GRAFTD_RESTARTS": "1000", **NO_ALARMS}), ("e2e",)),
     Suite("remedies", "simulation", "follows every message that advises to force, move, delete, restore or replace",
-          command("remedies", "test/e2e/run.py", "remedies"), ("e2e",)),
+          pytest_suite("remedies", "test/remedies/remedies_test.py", "--numprocesses=8"), ("e2e",)),
     Suite("hostile", "simulation", "attacks on three nodes, and the most expensive request for every method",
           hostile_jobs, ("e2e",)),
     Suite("timings", "simulation", "vizor and its web UI under a million events", timing_jobs, ("e2e",),
           targets=E2E_PROGRAMS),
     Suite("kubernetes", "compatibility", "kube-apiserver on graftd (needs kube-apiserver or micromamba)",
-          compat_jobs("kubernetes", "test/compat/kubernetes.py"), ("e2e",)),
+          compat_jobs("kubernetes", "test/compat/kubernetes_test.py"), ("e2e",)),
     Suite("archive-k8s", "compatibility", "an archive of Kubernetes on etcd: undo, and a restore from S3",
-          compat_jobs("archive-k8s", "test/compat/archive_kubernetes.py"), ("e2e", "programs")),
+          compat_jobs("archive-k8s", "test/compat/archive_kubernetes_test.py"), ("e2e", "programs")),
     Suite("kubeadm", "compatibility",
           "a kubeadm control plane grows, shrinks, and moves from etcd and back (needs root)",
           kubeadm_jobs, ("e2e", "manifests")),
     Suite("helm", "packaging", "the Helm chart: lint, a dry run, and its pods in network namespaces (needs root)",
-          compat_jobs("helm", "test/compat/helm.py"), ("e2e", "manifests")),
+          compat_jobs("helm", "test/compat/helm_test.py"), ("e2e", "manifests")),
     Suite("patroni", "compatibility", "Patroni on graftd",
-          compat_jobs("patroni", "test/compat/patroni_cluster.py"), ("programs",)),
+          compat_jobs("patroni", "test/compat/patroni_test.py"), ("programs",)),
     Suite("libraries", "compatibility", "etcd client libraries for Python and Node.js",
-          compat_jobs("libraries", "test/compat/libraries.py"), ("programs",)),
+          compat_jobs("libraries", "test/compat/libraries_test.py"), ("programs",)),
     Suite("examples", "compatibility", "the programs in docs/examples",
-          compat_jobs("examples", "test/compat/examples.py"), ("e2e", "programs")),
-    Suite("hashicorp", "compatibility", "vizor reads the logs of a real hashicorp/raft cluster",
-          command("hashicorp", "test/compat/hashicorp.py", exclusive=False), ("programs",)),
+          compat_jobs("examples", "test/compat/examples_test.py"), ("e2e", "programs")),
+    Suite("hashicorp", "compatibility", "vizor shows the log lines of a real hashicorp/raft cluster",
+          pytest_suite("hashicorp", "test/compat/hashicorp_test.py", exclusive=False), ("programs",)),
     Suite("prometheus", "compatibility", "promtool accepts the metrics, the alerts and the dashboard",
-          command("prometheus", "test/e2e/run.py", "metrics_test", environment={"GRAFTD_PROMTOOL": "promtool"}),
-          ("e2e", "programs")),
+          pytest_suite("prometheus", "test/e2e/monitoring/metrics_test.py", WORKERS,
+                       environment={"GRAFTD_PROMTOOL": "promtool"}), ("e2e", "programs")),
     Suite("site", "packaging", "the documentation site builds", command("site", "scripts/site.sh", exclusive=False),
           ("site",), targets=()),
     Suite("docker", "packaging", "the images and scripts on a real Docker daemon (needs root)",
-          command("docker", "test/docker/run.py"), ("machines",)),
+          pytest_suite("docker", "test/docker/docker_test.py", *STEPS), ("machines",)),
     Suite("package", "packaging", "the Debian package on fresh systems (needs root)",
-          command("package", "test/package/run.py"), ("machines",)),
+          pytest_suite("package", "test/package/package_test.py", *STEPS), ("machines",)),
     Suite("release", "packaging", "the release artifacts, built and installed on fresh systems (needs root)",
-          command("release", "test/release/artifacts.py"), ("machines",), targets=("graftd", "graftd-static")),
+          pytest_suite("release", "test/release/artifacts_test.py", *STEPS), ("machines",),
+          targets=("graftd", "graftd-static")),
     Suite("systemd", "packaging", "Debian's etcd unit with graftd as its binary (needs root)",
-          command("systemd", "test/release/etcd_unit.py"), ("machines",)),
+          pytest_suite("systemd", "test/release/etcd_unit_test.py", *STEPS), ("machines",)),
     Suite("compose", "packaging", "a Compose file for etcd with graftd as its image (needs root)",
-          command("compose", "test/release/etcd_compose.py"), ("machines",)),
+          pytest_suite("compose", "test/release/etcd_compose_test.py", *STEPS), ("machines",)),
     Suite("vm", "packaging", "tc and nft faults in a real kernel under qemu",
           command("vm", "test/vm/run.sh"), ("machines",)),
     Suite("fuzz", "sanitizers", "libFuzzer on every parser of external input",
@@ -274,17 +288,41 @@ SUITES = [
     Suite("sim-long", "manual", "91,000 more simulator seeds (hours)", ctest_jobs("sim-long"),
           targets=SIMULATORS),
     Suite("large-store", "manual", "3 GiB on three nodes through faults and a restore, and 8 GiB on one node",
-          command("large-store", "test/bench/large_store.py"), ("e2e",)),
+          pytest_suite("large-store", "test/bench/large_store_test.py", *STEPS), ("e2e",)),
     Suite("large-archive", "manual", "an archive of seven million changes, and an archiver under 5,000 per second",
-          command("large-archive", "test/bench/large_archive.py"), ("e2e",)),
+          pytest_suite("large-archive", "test/bench/large_archive_test.py", *STEPS), ("e2e",)),
     Suite("soak", "manual", "two hours of load and faults on a secured cluster with an archiver and vizor",
-          command("soak", "test/soak/soak.py", timeout_s=10800), ("e2e",)),
+          pytest_suite("soak", "test/soak/soak_test.py", *STEPS, timeout_s=10800), ("e2e",)),
 ]
 
 
-def count_cases(output, exit_code):
-    """Returns (passed, failed, skipped). A job that prints no totals counts as one test case."""
-    totals = re.findall(r"^(?:\w+: )?(\d+) passed, (\d+) failed(?:, (\d+) skipped)?$", output, re.M)
+def junit_cases(report):
+    """Returns the test cases in a JUnit report of pytest, or none if pytest did not finish writing it."""
+    try:
+        return ElementTree.parse(report).findall(".//testcase[@name]")
+    except (OSError, ElementTree.ParseError):
+        return []
+
+
+def count_junit_cases(report):
+    """Returns (passed, failed, skipped). A test whose cleanup also fails has two entries, but counts once."""
+    seen, failed, skipped = set(), set(), set()
+    for case in junit_cases(report):
+        name = case.get("classname"), case.get("name")
+        seen.add(name)
+        if case.findall("failure") or case.findall("error"):
+            failed.add(name)
+        if case.findall("skipped"):
+            skipped.add(name)
+    return len(seen - failed - skipped), len(failed), len(skipped - failed)
+
+
+def count_cases(output, exit_code, report=None):
+    """Returns (passed, failed, skipped). A job with neither a JUnit `report` nor totals counts as one test case."""
+    if report:
+        totals = [count_junit_cases(report)]
+    else:
+        totals = re.findall(r"^(?:\w+: )?(\d+) passed, (\d+) failed(?:, (\d+) skipped)?$", output, re.M)
     if totals:
         passed, failed, skipped = (int(number or 0) for number in totals[-1])
     else:
@@ -352,10 +390,15 @@ def run_job(job):
     begin = time.monotonic()
     environment = {**os.environ, "PYTHONUNBUFFERED": "1", JOB_VARIABLE: job.name, **job.environment}
     log_path = LOGS / f"{job.name}.log"
+    arguments, junit_report = list(job.command), None
+    if job.is_pytest:
+        junit_report = LOGS / f"{job.name}.xml"
+        junit_report.unlink(missing_ok=True)
+        arguments.append(f"--junitxml={junit_report}")
     # The output goes to a file, not a pipe, so that a process that outlives the job cannot block us.
     with open(log_path, "wb") as log, open(log_path, "rb") as reader:
         with STARTING:
-            process = subprocess.Popen(job.command, cwd=job.directory, env=environment,
+            process = subprocess.Popen(arguments, cwd=job.directory, env=environment,
                                        stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         timer = threading.Timer(job.timeout_s, end_processes, [job])
         timer.daemon = True
@@ -375,7 +418,13 @@ def run_job(job):
     if seconds >= job.timeout_s:
         exit_code = 1
         output += f"\nThe job was killed after its time limit of {job.timeout_s:.0f} s.\n"
-    result = Result(job.name, seconds, output, *count_cases(output, exit_code))
+    result = Result(job.name, seconds, output, *count_cases(output, exit_code, junit_report))
+    if junit_report:
+        result.skip_reasons = [f"SKIPPED {case.get('name')}: {skip.get('message')}"
+                               for case in junit_cases(junit_report) for skip in case.findall("skipped")]
+        result.skip_reasons += re.findall(r"^SKIPPED: .*$", output, re.M)  # single blocks of a document
+    else:
+        result.skip_reasons = re.findall(r"^.*(?:SKIPPED|^skipped: |^﹣|^NOT RUN).*$", output, re.M)
     status = "FAILED" if result.failed else "ok" if result.passed else "skipped"
     # One write, because several jobs may finish at once.
     sys.stdout.write(f"{status:8}{job.name} ({seconds:.1f} s, {summary([result])})\n")
@@ -449,8 +498,7 @@ def report_omitted(suites):
 def report(suites, results, begin):
     heading("summary", begin)
     for result in results:
-        reasons = re.findall(r"^.*(?:SKIPPED|^skipped: |^﹣|^NOT RUN).*$", result.output, re.M)
-        for reason in reasons:
+        for reason in result.skip_reasons:
             print(f"{result.name}: {reason.strip()[:200]}")
     for result in results:
         if result.failed:

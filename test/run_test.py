@@ -9,7 +9,11 @@ import sys
 import tempfile
 import unittest
 
+import pytest
+
 from run import count_cases
+
+pytestmark = pytest.mark.without_graftd
 
 DEADLINE_S = 30
 
@@ -50,6 +54,13 @@ class Counting(unittest.TestCase):
 
     def test_a_crash_after_clean_totals_is_a_failure(self):
         self.assertEqual(count_cases("5 passed, 0 failed\n", -11), (5, 1, 0))
+
+    def test_the_counts_of_pytest_come_from_its_report(self):
+        report = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), "report.xml")
+        self.assertEqual(count_cases("9 passed, 0 failed\n", 0, report), (0, 1, 0))
+        report.write_text('<testsuite><testcase name="a"/><testcase name="b"><skipped/></testcase>'
+                          '<testcase name="c"><failure/></testcase><testcase name="c"><error/></testcase></testsuite>')
+        self.assertEqual(count_cases("9 passed, 0 failed\n", 1, report), (1, 1, 1))
 
     def test_a_job_that_ran_no_test_fails(self):
         self.assertEqual(count_cases("0 passed, 0 failed, 0 skipped\n", 0), (0, 1, 0))

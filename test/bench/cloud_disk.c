@@ -5,7 +5,7 @@
 // Usage: cloud_disk LATENCY_MS MIB_PER_S PROGRAM [ARGUMENT...]
 //
 // The calls are intercepted with seccomp (Linux 5.19 or later). LD_PRELOAD, which
-// test/e2e/slow_fsync.c uses, has no effect on etcd, because Go does not call the C library.
+// test/harness/slow_fsync.c uses, has no effect on etcd, because Go does not call the C library.
 #define _GNU_SOURCE
 #include <err.h>
 #include <fcntl.h>

@@ -4,7 +4,7 @@ Deletes a namespace, compacts, finds the deletion through vizor, and reverts it 
 destroys the cluster, and restores the moment before the deletion from a copy in S3, into etcd and into graftd.
 Also compares the field names in net/legible/schema.cpp with those of real objects.
 
-Usage: test/compat/with-tools.sh test/compat/archive_kubernetes.py [--save DIR]
+Usage: test/compat/with-tools.sh test/compat/archive_kubernetes_test.py [--save DIR]
 It is skipped if one of its tools is missing. Uses the etcd in $ETCD or PATH, and the graftd binary in
 $GRAFTD or build/release.
 """

@@ -1,6 +1,6 @@
 """Compares how calls begin and end on graftd and on the etcd that the variable ETCD names.
 
-The events are in test/e2e/dropin/lifecycle.py, and the results in lifecycle_table.py. `-k EVENT` selects events.
+The events are in test/e2e/etcd/lifecycle.py, and the results in lifecycle_table.py. `-k EVENT` selects events.
 """
 
 import pathlib

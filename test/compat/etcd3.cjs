@@ -1,5 +1,5 @@
 // Tests npm's etcd3 client against graftd: keys, watches, transactions, leases, locks and elections.
-// Usage: node etcd3.cjs HOST:PORT (run by libraries.py)
+// Usage: node etcd3.cjs HOST:PORT (run by libraries_test.py)
 
 const assert = require("node:assert/strict");
 const { once } = require("node:events");

@@ -1,5 +1,5 @@
 // A hashicorp/raft server that writes JSON logs like those of Consul, Nomad and Vault.
-// hashicorp.py uses it to test how vizor reads such logs.
+// hashicorp_test.py uses it to test how vizor reads such logs.
 //
 // Usage: server ID ADDRESS DIRECTORY ID=ADDRESS...
 //

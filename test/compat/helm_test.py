@@ -3,7 +3,7 @@
 The test takes the kubelet's place: each pod's command runs in its own namespaces, with the pod's user,
 variables, volumes and probes. A shared hosts file stands in for cluster DNS and for services.
 
-Usage: test/compat/with-tools.sh test/compat/helm.py
+Usage: test/compat/with-tools.sh test/compat/helm_test.py
 Needs root, and is skipped without it.
 """
 

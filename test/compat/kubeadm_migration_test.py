@@ -3,8 +3,8 @@
 A client writes through the API server throughout, and one watch stays open. Every acknowledged write must keep
 its resource version and reach that watch exactly once, which shows that the API server never had to relist.
 
-Usage: test/compat/with-tools.sh test/compat/kubeadm_migration.py
-Needs what kubeadm.py needs, and the etcd that $ETCD names (default: `etcd`).
+Usage: test/compat/with-tools.sh test/compat/kubeadm_migration_test.py
+Needs what kubeadm_test.py needs, and the etcd that $ETCD names (default: `etcd`).
 """
 
 import concurrent.futures

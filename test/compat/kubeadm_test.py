@@ -4,7 +4,7 @@ A client writes through the API server throughout, and none of its requests may 
 kubelet's place: it runs the unchanged command of each static pod manifest, with graftd on PATH as `etcd`,
 sends the manifest's probes, and registers the Node and its mirror pods.
 
-Usage: test/compat/with-tools.sh test/compat/kubeadm.py
+Usage: test/compat/with-tools.sh test/compat/kubeadm_test.py
 Needs root, and is skipped without it.
 """
 

@@ -1,10 +1,11 @@
 #!/usr/bin/env bash
-# Runs a test of this directory after installing into build/tools what Debian does not package:
+# Runs pytest on one file of this directory after installing into build/tools what Debian does not package:
 # Kubernetes, helm and SeaweedFS from conda-forge, if micromamba is available, and the npm package etcd3.
 # If an installation is impossible, the test reports that it was skipped.
-# Usage: test/compat/with-tools.sh TEST [ARGUMENT...]
+# Usage: test/compat/with-tools.sh FILE [PYTEST_OPTION...]
 set -eu
-tools=$(cd "$(dirname "$0")/../.." && pwd)/build/tools
+root=$(cd "$(dirname "$0")/../.." && pwd)
+tools=$root/build/tools
 mkdir -p "$tools"
 export PATH=$tools/kubernetes/bin:$tools/seaweedfs/bin:$PATH NODE_PATH=$tools/node_modules
 
@@ -12,24 +13,35 @@ export PATH=$tools/kubernetes/bin:$tools/seaweedfs/bin:$PATH NODE_PATH=$tools/no
 exec 9>"$tools/lock"
 flock 9
 case $1 in
-  *kubernetes.py | *kubeadm*.py | *helm.py)
+  *kubernetes_test.py* | *kubeadm*_test.py* | *helm_test.py*)
     if ! hash kube-apiserver kubeadm kubectl helm 2>/dev/null && command -v micromamba >/dev/null; then
       echo 'Installing Kubernetes and helm'
       micromamba create -q -y -p "$tools/kubernetes" -c conda-forge 'kubernetes-server=1.34' \
         'kubernetes-client=1.34' 'kubernetes-helm=4' || true
     fi
     ;;&
-  *archive_kubernetes.py)
+  *archive_kubernetes_test.py*)
     if ! hash weed 2>/dev/null && command -v micromamba >/dev/null; then
       echo 'Installing SeaweedFS'
       micromamba create -q -y -p "$tools/seaweedfs" -c conda-forge 'seaweedfs=4.18' || true
     fi
     ;;
-  *libraries.py | *examples.py)
+  *libraries_test.py* | *examples_test.py*)
     if [ ! -d "$NODE_PATH/etcd3" ] && command -v npm >/dev/null; then
       echo 'Installing the npm package etcd3'
       npm install --prefix "$tools" --no-audit --no-fund --loglevel=error etcd3@1.1.2 || true
     fi
     ;;
 esac
-exec "$@" 9>&-
+exec 9>&-
+
+# The hosts that these tests simulate (hosts.py) disappear with the namespaces.
+case $1 in
+  *kubeadm*_test.py* | *helm_test.py*)
+    unshare=(unshare --net --mount --pid --fork --kill-child --mount-proc)
+    if "${unshare[@]}" true; then
+      TEST_HAS_OWN_NAMESPACES=1 exec "${unshare[@]}" "$root/scripts/pytest.sh" "$@"
+    fi
+    ;;
+esac
+exec "$root/scripts/pytest.sh" "$@"

@@ -1,4 +1,4 @@
-"""The cheapest requests with the largest effect, for every method of both APIs. effects.py sends them.
+"""The cheapest requests with the largest effect, for every method of both APIs. effects_test.py sends them.
 
 The user "app" may write the prefix "a/", below which STORES puts all data.
 """

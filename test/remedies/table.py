@@ -1,7 +1,7 @@
 """Every message that tells an operator to force, move, delete, restore, export or replace something.
 
 For each alternative of a row, a test brings about the situation, waits for the message, and follows it. The cluster
-must then serve every acknowledged write, also after a restart. scan.py fails if a message has no row.
+must then serve every acknowledged write, also after a restart. table_test.py fails if a message has no row.
 """
 
 from remedies import followers as do, situations as when

@@ -54,7 +54,7 @@ def find_problems(texts):
             if not found:
                 yield f"the exemption {entry!r} matches nothing; delete it"
     for place, text in sorted(untested):
-        yield f"{place}: this advice has no row in test/e2e/remedies/table.py: {text}"
+        yield f"{place}: this advice has no row in test/remedies/table.py: {text}"
 
 
 @pytest.mark.without_graftd

@@ -47,14 +47,12 @@ for bundle in "$(dirname -- "${GRAFTD:-$root/build/release/graftd}")/ui" "$root"
 done
 
 echo "ui: running the browser tests"
-# The Python tests start real clusters with the harness of the end-to-end tests.
-export PYTHONPATH=$root/test/e2e
 if [ $# -eq 0 ]; then
   node --test --test-reporter=spec browser/*.test.mjs
 fi
 for name in "$@"; do
   if [ -f "${name}_test.py" ]; then
-    python3 -m unittest --verbose "${name}_test"
+    "$root/scripts/pytest.sh" --verbose "${name}_test.py"
   else
     node --test --test-reporter=spec "browser/$name.test.mjs"
   fi

@@ -1,4 +1,4 @@
-"""Tests how calls begin and end. test/compat/call_lifecycle.py has all events, and compares them with etcd."""
+"""Tests how calls begin and end. test/compat/call_lifecycle_test.py has all events, and compares them with etcd."""
 
 import asyncio
 import contextlib

@@ -11,7 +11,7 @@ import unittest
 from harness import Cluster, Node, Ports, http_addresses, run_graftd, wait_until
 from harness.peer_frames import hello_frame
 
-# For a longer run: GRAFTD_RESTARTS=100 test/e2e/run.py identity
+# For a longer run: GRAFTD_RESTARTS=100 pytest -k identity
 RESTARTS = int(os.environ.get("GRAFTD_RESTARTS", "3"))
 
 

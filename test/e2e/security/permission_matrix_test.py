@@ -248,7 +248,7 @@ class PermissionMatrix(unittest.TestCase):
         def send_all(caller, rows):
             calls = [[row, as_json(as_protobuf(methods[row][2]))] for row in rows]
             job = {"port": self.node.http_port, "folder": caller.directory, "token": caller.token, "calls": calls}
-            result = subprocess.run(["node", ROOT / "test/e2e/secure/calls.mjs"], input=json.dumps(job),
+            result = subprocess.run(["node", ROOT / "test/e2e/security/calls.mjs"], input=json.dumps(job),
                                     text=True, stdout=subprocess.PIPE, timeout=60, check=True)
             self.enable_auth()
             return json.loads(result.stdout)

@@ -2,7 +2,7 @@
 
 Each directory in test/fixtures/formats was recorded once and must never change. To record a new format:
 
-  test/e2e/formats_test.py test/fixtures/formats/2
+  PYTHONPATH=test python3 -m e2e.storage.formats_test test/fixtures/formats/2
 """
 
 import glob
