@@ -1,6 +1,7 @@
 """A fake node with scripted responses, for the tests of `graftd client`."""
 
 import http.server
+import json
 import socket
 import threading
 import uuid
@@ -84,3 +85,11 @@ def run_against(servers, *arguments, **options):
     endpoints = ",".join(server if isinstance(server, str) else server.endpoint
                          for server in servers)
     return run_client("-endpoints", endpoints, "-timeout", "1s", *arguments, **options)
+
+
+def fake_node(cluster, **fields):
+    """Returns a Server that reports a healthy member of `cluster`, overridden by `fields`."""
+    status = {"id": "n", "cluster": cluster, "member": True, "leader": "n", "caught_up": True,
+              "disk_space": "enough", **fields}
+    status["health"] = {"id": status["id"], "time_us": 1, "peers": [{"id": "m", "learner": True}]}
+    return Server(200, json.dumps(status).encode())

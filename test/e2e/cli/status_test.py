@@ -1,26 +1,17 @@
 """Tests the table of `graftd client status`."""
 
-import json
 import socket
 import subprocess
 import time
 import unittest
 
-from e2e.cli.fake_node import Server, run_against
+from e2e.cli.fake_node import Server, fake_node, run_against
 from harness import Cluster, clean_environment, graftd, run_client, wait_until
 
 
 class Status(unittest.TestCase):
-    @staticmethod
-    def fake_node(cluster, **fields):
-        """Returns a Server that reports a healthy member of `cluster`, overridden by `fields`."""
-        status = {"id": "n", "cluster": cluster, "member": True, "leader": "n", "caught_up": True,
-                  "disk_space": "enough", **fields}
-        status["health"] = {"id": status["id"], "time_us": 1, "peers": [{"id": "m", "learner": True}]}
-        return Server(200, json.dumps(status).encode())
-
     def test_the_table_lists_every_endpoint_and_its_problem(self):
-        with self.fake_node("c") as one, self.fake_node("c", id="m", leader=None) as two, Server(500) as three:
+        with fake_node("c") as one, fake_node("c", id="m", leader=None) as two, Server(500) as three:
             run = run_against([one, two, three], "status")
             lines = run.stdout.decode().split("\n\n")[0].splitlines()
             self.assertEqual(len(lines), 4)
@@ -53,14 +44,14 @@ class Status(unittest.TestCase):
             self.assertEqual(alone.returncode, 1)
 
     def test_endpoints_of_different_clusters_are_reported(self):
-        with self.fake_node("one") as one, self.fake_node("other") as other:
+        with fake_node("one") as one, fake_node("other") as other:
             run = run_against([one, other], "status")
             self.assertEqual(run.returncode, 1)
             self.assertIn("different clusters: one on n; other on n", run.stdout.decode())
             self.assertEqual(run_against([one, one], "status").returncode, 0)
 
     def test_an_unresponsive_endpoint_does_not_block_the_table(self):
-        with self.fake_node("c") as one, socket.create_server(("127.0.0.1", 0)) as hung:
+        with fake_node("c") as one, socket.create_server(("127.0.0.1", 0)) as hung:
             begin = time.monotonic()
             run = run_client("-endpoints",
                              f"127.0.0.1:{hung.getsockname()[1]},{one.endpoint}", "status")

@@ -4,7 +4,7 @@ import os
 import subprocess
 import unittest
 
-from e2e.cli.fake_node import Server
+from e2e.cli.fake_node import Server, fake_node
 from harness import clean_environment, graftd
 
 
@@ -13,7 +13,7 @@ class Terminal(unittest.TestCase):
 
     def status_output(self, **environment):
         """Runs `graftd client status` on a pseudoterminal and returns the output as bytes."""
-        with Status.fake_node("c", role="leader") as node:
+        with fake_node("c", role="leader") as node:
             master, slave = os.openpty()
             subprocess.run([graftd(), "client", "-endpoints", node.endpoint, "status"],
                            stdout=slave, stdin=subprocess.DEVNULL, timeout=30, check=True,

@@ -1,0 +1,82 @@
+"""Tests the container's health check and entrypoint, without a container."""
+
+import os
+import stat
+import subprocess
+import tempfile
+import unittest
+
+from harness import REPOSITORY
+
+HEALTH = os.path.join(REPOSITORY, "container", "health.sh")
+
+
+class Health(unittest.TestCase):
+    """Tests container/health.sh.
+
+    A fake `tr` supplies the command line of PID 1; a fake `curl` prints its URL.
+    """
+
+    def probed_url(self, *arguments, **environment):
+        with tempfile.TemporaryDirectory() as tools:
+            for name, text in (("curl", 'for last; do :; done; echo "$last"'),
+                               ("tr", '[ "$1" = "\\\\0" ] || exec /usr/bin/tr "$@"; '
+                                      'printf "%s\\n" ' + " ".join(f"'{argument}'" for argument in arguments))):
+                path = os.path.join(tools, name)
+                with open(path, "w", encoding="utf-8") as file:
+                    file.write(f"#!/bin/sh\n{text}\n")
+                os.chmod(path, stat.S_IRWXU)
+            path = f"{tools}:{os.environ['PATH']}"
+            return subprocess.run(["sh", HEALTH], env={"PATH": path, **environment}, check=True,
+                                  capture_output=True, text=True, timeout=10).stdout.strip()
+
+    def test_the_health_check_probes_the_listen_address(self):
+        for flags, address in (([], "127.0.0.1:11000"),
+                               (["-haddr", "0.0.0.0:8000"], "127.0.0.1:8000"),
+                               (["--haddr=10.0.0.1:81"], "10.0.0.1:81"),
+                               (["-haddr=[::]:82"], "[::1]:82"),
+                               (["-haddr", "[::1]"], "[::1]:11000"),
+                               (["-haddr", "node0"], "node0:11000")):
+            url = self.probed_url("graftd", "node", "-id", "node0", *flags, "/data")
+            self.assertEqual(url, f"http://{address}/readyz")
+        with tempfile.NamedTemporaryFile("w", suffix=".conf") as file:
+            file.write("id = node0\nhaddr = 10.0.0.2:84\n")
+            file.flush()
+            self.assertEqual(self.probed_url("graftd", "node", "-config", file.name),
+                             "http://10.0.0.2:84/readyz")
+        self.assertEqual(self.probed_url("raftnode", "/data", GRAFTD_HADDR="10.0.0.1:83"),
+                         "http://10.0.0.1:83/readyz")
+        self.assertEqual(self.probed_url("graftd", "vizor", "serve", "-addr", "0.0.0.0:84"),
+                         "http://127.0.0.1:84/livez")
+        self.assertEqual(self.probed_url("bash"), "")
+
+
+class Entrypoint(unittest.TestCase):
+    """Tests container/entrypoint.sh with a fake graftd that prints GRAFTD_INSECURE."""
+
+    def runs_insecure(self, *arguments, **environment):
+        with tempfile.TemporaryDirectory() as tools:
+            for name, text in (("graftd", 'echo "$GRAFTD_INSECURE"'), ("id", "echo 10001")):
+                path = os.path.join(tools, name)
+                with open(path, "w", encoding="utf-8") as file:
+                    file.write(f"#!/bin/sh\n{text}\n")
+                os.chmod(path, stat.S_IRWXU)
+            run = subprocess.run(
+                ["sh", os.path.join(os.path.dirname(HEALTH), "entrypoint.sh"), *arguments],
+                env={"PATH": f"{tools}:{os.environ['PATH']}", **environment}, check=True,
+                capture_output=True, text=True, timeout=10)
+        self.assertEqual(run.stdout == "true\n", "runs with -insecure" in run.stderr)
+        return run.stdout == "true\n"
+
+    def test_a_server_without_certificates_runs_insecure_and_warns(self):
+        for line in ("node -id a /data/a", "node /data/a", "node graftd node", "vizor serve",
+                     "vizor serve -docker"):
+            self.assertTrue(self.runs_insecure(*line.split()), line)
+            self.assertFalse(self.runs_insecure(*line.split(), "-certs", "/certs"), line)
+            self.assertFalse(self.runs_insecure(*line.split(), GRAFTD_CERTS="/certs"), line)
+        for line in ("client get a", "node sh -c graftd", "node /bin/sh -c graftd"):
+            self.assertFalse(self.runs_insecure(*line.split()), line)
+        with tempfile.NamedTemporaryFile("w") as file:
+            self.assertTrue(self.runs_insecure("node", "-config", file.name))
+            print("certs = /certs", file=file, flush=True)
+            self.assertFalse(self.runs_insecure("node", "-config", file.name))
