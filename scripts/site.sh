@@ -7,6 +7,6 @@ cd "$(dirname "$0")/.."
 scripts/install-deps.sh site
 rm -rf build/site-source
 mkdir -p build/site-source
-PYTHONDONTWRITEBYTECODE=1 mkdocs build --strict --config-file scripts/mkdocs.yml
+PYTHONPATH=$PWD/test PYTHONDONTWRITEBYTECODE=1 mkdocs build --strict --config-file scripts/mkdocs.yml
 echo 'site: open build/site/index.html. Search needs a web server, such as this one:'
 echo '  python3 -m http.server --bind 127.0.0.1 --directory build/site'

@@ -11,9 +11,10 @@ import re
 import shutil
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parent.parent
-from pages import all_pages  # noqa: E402
+from docs.links import IMAGE_SUFFIXES
+from docs.pages import all_pages
 
+ROOT = Path(__file__).resolve().parent.parent
 INDEX = "docs/README.md"
 log = logging.getLogger("mkdocs.site")  # In strict mode, a warning fails the build.
 
