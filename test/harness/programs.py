@@ -104,8 +104,9 @@ def real_etcdutl(*arguments):
 
 
 def etcdctl_command(endpoints, *arguments):
-    """Returns the command line of etcdctl, which ignores the environment. Skips the test if it is not installed."""
-    return ["env", "-i", "ETCDCTL_API=3", require_program("etcdctl"), f"--endpoints={endpoints}", *arguments]
+    """Returns the command line of etcdctl, which inherits only PATH. Skips the test if it is not installed."""
+    return ["env", "-i", f"PATH={os.environ['PATH']}", "ETCDCTL_API=3", require_program("etcdctl"),
+            f"--endpoints={endpoints}", *arguments]
 
 
 def etcdctl(endpoints, *arguments, stdin=""):

@@ -287,7 +287,7 @@ def replace_and_lose_its_writes(cluster, advice):
 def export_lost_writes(cluster, advice):
     advice.member.wait_exit()
     export(cluster, advice.member, advice.says("`(graftd export)` saves the lost writes"))
-    with Deployment(cluster.mode, cluster.test) as rescue:
+    with Deployment(cluster.mode) as rescue:
         rescue.backup = cluster.backup
         rescue.plan(1)
         restore_cluster(rescue)

@@ -7,6 +7,7 @@ import re
 import shutil
 import signal
 import subprocess
+import unittest
 
 from harness import ETCD, SmallDisk, real_etcd, request, require_program, wait_until
 from harness.sabotage import falsify_history, flip_in_files, is_tail_recorded
@@ -138,7 +139,7 @@ def stopped_member(cluster):
 
 def long_silent_voter(cluster):
     """The message takes ten minutes, so it comes from an equal cluster that is about to remove the voter."""
-    with Deployment(cluster.mode, cluster.test) as twin:
+    with Deployment(cluster.mode) as twin:
         leader, _, silent = twin.form(3, "-remove-unreachable-after=10s")
         silent.kill()
         text = Advice(leader).read("unresponsive voter").text
@@ -633,7 +634,7 @@ def etcd_directory_under_node(cluster):
 
 def etcd_with_v2_keys(cluster):
     if b"--enable-v2" not in subprocess.run([real_etcd(), "--help"], capture_output=True, check=True).stdout:
-        cluster.test.skipTest("needs an etcd with the v2 API")
+        raise unittest.SkipTest("needs an etcd with the v2 API")
     member, = cluster.form_etcd(1, "--enable-v2")
     request(member.http_port, "PUT", "/v2/keys/leader?value=primary")
     return Advice(member.boot("--enable-v2"))

@@ -43,7 +43,7 @@ class SnapshotTestCase(unittest.TestCase):
         self.member = self.cluster.start().members[0]
         self.root = pathlib.Path(self.cluster.directory)
 
-    def post(self, path, token=None, **body):
+    def call(self, path, token=None, **body):
         response = post(self.member, path, token, **body)
         self.assertEqual(response.status, 200, response.body)
         return response.json()
