@@ -7,6 +7,8 @@ import tempfile
 import time
 import unittest
 
+import pytest
+
 from harness import Vizor, clean_environment, graftd, request, wait_until
 
 STARTUP_S_MAX = 2.0
@@ -40,6 +42,7 @@ class Lessons(unittest.TestCase):
             wait_until("a leader", lambda: leader(vizor))
             return time.monotonic() - begin
 
+    @pytest.mark.serial
     def test_the_web_ui_shows_a_leader_soon_after_the_start(self):
         """Uses the fastest of three attempts, because other load on the machine can only slow one down."""
         times = []
@@ -47,8 +50,6 @@ class Lessons(unittest.TestCase):
             times.append(self.time_to_leader())
         print(f"lessons: web UI and leader after {min(times):.2f} s")
         self.assertLess(min(times), STARTUP_S_MAX)
-
-    test_the_web_ui_shows_a_leader_soon_after_the_start.runs_alone = True
 
     def run_lesson(self, name):
         with self.start_vizor() as vizor:
