@@ -3,7 +3,6 @@
 Starts a private daemon, which needs root. It is skipped if that is not possible.
 """
 
-import functools
 import json
 import os
 import re
@@ -23,7 +22,8 @@ LOG_PILOT_IMAGE = "registry.cn-hangzhou.aliyuncs.com/acs/log-pilot:0.9.5-filebea
 LINES = 100_000
 
 
-wait_until = functools.partial(waiting.wait_until, deadline_s=30.0, interval_s=0.05)
+def wait_until(description, condition, deadline_s=30.0):
+    return waiting.wait_until(description, condition, deadline_s, interval_s=0.05)
 
 
 def check_duration(description, took_s, limit_s):

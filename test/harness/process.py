@@ -59,7 +59,7 @@ class Process:
         def check():
             assert self.alive(), f"{self} has exited with {self.process.returncode}"
             return condition()
-        return wait_until(f"{description} on {self}", check, deadline_s, interval_s)
+        return wait_until(f"{description} ({self})", check, deadline_s, interval_s)
 
     def alive(self):
         return self.process is not None and self.process.poll() is None

@@ -1,5 +1,6 @@
 """What the servers and clusters of `graftd node`, `graftd etcd` and etcd have in common."""
 
+import abc
 import contextlib
 import os
 import shutil
@@ -62,11 +63,10 @@ def http_addresses(nodes):
     return ",".join(node.client_address for node in nodes)
 
 
-class BaseCluster:
+class BaseCluster(abc.ABC):
     """Servers in a temporary directory. As a context manager, it stops and deletes them on exit.
 
-    Every start of a server has the `flags`. A subclass provides servers(), and tls(), which returns the TLS context
-    of the test's requests or None.
+    Every start of a server has the `flags`.
     """
 
     def __init__(self, flags):
@@ -88,6 +88,14 @@ class BaseCluster:
                 print(f"--- {server} log ---\n{server.log()[-2000:]}", file=sys.stderr)
         check_no_alarm(server.log() for server in self.servers())
         shutil.rmtree(self.directory, ignore_errors=True)
+
+    @abc.abstractmethod
+    def servers(self):
+        """Returns all servers, including the stopped ones."""
+
+    @abc.abstractmethod
+    def tls(self):
+        """Returns the TLS context of the test's requests, or None."""
 
     def alive(self):
         return [server for server in self.servers() if server.alive()]

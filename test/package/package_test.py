@@ -5,7 +5,6 @@ run here is skipped.
 """
 
 import concurrent.futures
-import functools
 import glob
 import json
 import os
@@ -33,7 +32,8 @@ def documented_script(where):
     return "".join(found)
 
 
-wait_until = functools.partial(waiting.wait_until, deadline_s=30.0, interval_s=0.1)
+def wait_until(description, condition, deadline_s=30.0):
+    return waiting.wait_until(description, condition, deadline_s, interval_s=0.1)
 
 
 def package():
