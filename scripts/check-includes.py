@@ -15,7 +15,7 @@ import re
 import sys
 
 # The layers that each layer may depend on.
-LOWER_LAYERS = {"core": (), "store": ("core",), "net": ("core", "store"), "viz": ("core", "net"),
+LOWER_LAYERS = {"core": (), "store": ("core",), "net": ("core", "store"), "viz": ("core", "net", "store"),
                 "cmd": ("core", "net", "store", "viz")}
 DEPENDENCY_FILE = "cmake/module_deps.txt"
 

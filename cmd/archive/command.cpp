@@ -8,7 +8,6 @@
 #include "cmd/cli/past.hpp"
 #include "cmd/subcommands.hpp"
 #include "core/time_format.hpp"
-#include "net/archive/reader.hpp"
 #include "net/clock.hpp"
 #include "net/http/server.hpp"
 #include "net/json_text.hpp"
@@ -16,6 +15,7 @@
 #include "net/metrics/text.hpp"
 #include "net/thread.hpp"
 #include "store/archive/verify.hpp"
+#include "viz/archive/reader.hpp"
 
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
@@ -278,7 +278,7 @@ int status(const StatusFlags& flags, const cli::Invocation& invocation) {
   }
   return print_report(invocation.streams,
                       flags.json,
-                      {{"spans", spans_json(archive)},
+                      {{"spans", viz::archive::spans_json(archive)},
                        {"lag_s", std::chrono::duration<double>(lag).count()},
                        {"bytes", bytes}},
                       problems,
@@ -295,13 +295,14 @@ int verify(bool is_json, const cli::Invocation& invocation) {
   if (std::ranges::none_of(archive.files(), &store::archive::ArchiveFile::is_base)) {
     problems.emplace_back("the archive has no base, so nothing can be restored");
   }
-  return print_report(invocation.streams,
-                      is_json,
-                      {{"spans", spans_json(archive)}, {"files", archive.files().size()}},
-                      problems,
-                      fmt::format("All {} files are intact. The last one is from {}.\n",
-                                  archive.files().size(),
-                                  format_rfc3339_us(archive.files().back().time)));
+  return print_report(
+      invocation.streams,
+      is_json,
+      {{"spans", viz::archive::spans_json(archive)}, {"files", archive.files().size()}},
+      problems,
+      fmt::format("All {} files are intact. The last one is from {}.\n",
+                  archive.files().size(),
+                  format_rfc3339_us(archive.files().back().time)));
 }
 
 }  // namespace

@@ -83,7 +83,7 @@ int run_on_archive(const Subcommand& subcommand,
                    const Options& options,
                    const cli::Streams& streams) {
   cli::Progress progress(streams, "Reading " + options.from);
-  archive::Reader reader(options.from, options.at, options.since, progress.callback());
+  viz::archive::Reader reader(options.from, options.at, options.since, progress.callback());
   if (!options.at.is_latest() && !reader.moment().caveat.empty()) {
     progress.clear();
     streams.err << "graftd client: " << reader.moment().caveat << "\n";

@@ -4,10 +4,10 @@
 #include "core/json_writer.hpp"
 #include "core/time_format.hpp"
 #include "core/timestamp.hpp"
-#include "net/archive/reader.hpp"
 #include "net/json_value.hpp"
-#include "net/legible/text.hpp"
-#include "net/legible/value.hpp"
+#include "viz/archive/reader.hpp"
+#include "viz/values/text.hpp"
+#include "viz/values/value.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/core.h>
@@ -152,7 +152,7 @@ class History {
             change.contains("size") ? cli::format_bytes(number_field(change, "size")) : "-",
             options_.prefix || options_.shows_diffs      ? bytes_field(change, "key")
             : !needs_values() && change.contains("size") ? "(-until shows it)"
-            : !legible::is_plain_text(value)
+            : !viz::values::is_plain_text(value)
                 ? "(binary; -diff decodes it)"
                 : std::string(preview) + (preview.size() < value.size() ? "..." : "")};
   }
@@ -176,8 +176,8 @@ class History {
 
   void print_diff(json::object& change) {
     const std::optional<std::string> previous = find_previous(change);
-    legible::Description diff =
-        legible::describe(bytes_field(change, "key"), bytes_field(change, "value"), previous);
+    viz::values::Description diff =
+        viz::values::describe(bytes_field(change, "key"), bytes_field(change, "value"), previous);
     if (is_json()) {
       change.erase("previous");
       change.erase("previous_base64");

@@ -158,7 +158,7 @@ void declare_key_flags(cli::Command& command, Options& options) {
 }
 
 void declare_revert_flags(cli::Command& command, Flags& flags) {
-  revert::Scope& scope = flags.options.scope;
+  viz::revert::Scope& scope = flags.options.scope;
   command.flag("exact", flags.is_exact, "treat each operand as one key, not as a prefix");
   command.flag("glob",
                flags.is_glob,
@@ -308,9 +308,9 @@ Options validate(Flags flags, const cli::Invocation& invocation) {
   if (!flags.revision.empty()) {
     options.at = cli::parse_when("-revision", flags.revision);
   }
-  options.scope.match = flags.is_exact  ? revert::Scope::Match::exact
-                        : flags.is_glob ? revert::Scope::Match::glob
-                                        : revert::Scope::Match::prefix;
+  options.scope.match = flags.is_exact  ? viz::revert::Scope::Match::exact
+                        : flags.is_glob ? viz::revert::Scope::Match::glob
+                                        : viz::revert::Scope::Match::prefix;
   const std::vector<std::string> path = invocation.command.path();
   options.arguments.assign(path.begin() + std::ssize(client.path()), path.end());
   options.arguments.insert(

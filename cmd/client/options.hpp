@@ -5,8 +5,8 @@
 #include "cmd/client/bench/options.hpp"
 #include "core/host_port.hpp"
 #include "core/types.hpp"
-#include "net/revert/plan.hpp"
 #include "store/archive/archive.hpp"
+#include "viz/revert/plan.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -31,14 +31,14 @@ struct Options {
   bool all_members = false;     // status -cluster: query all members, not only the endpoints.
   bool prefix = false;          // get, del, watch, history: the operand is a key prefix.
   bool keys_only = false;       // get -prefix: omit the values.
-  bool decodes = false;         // get -decode: print values as legible::describe() does.
+  bool decodes = false;         // get -decode: print values as viz::values::describe() does.
   store::archive::When at;      // The moment to read, to revert to, or at which the history ends.
   store::archive::When since;   // history, watch: where it begins; "latest" if not given.
   std::string from;             // Read the past from this archive or backup instead of the cluster.
   bool shows_diffs = false;     // history -diff
   std::uint64_t limit = 0;      // history, du, top: the most rows; 0 for the command's default.
   bool is_confirmed = false;    // revert, del -yes: do not ask.
-  revert::Scope scope;          // The flags of revert, without the operands.
+  viz::revert::Scope scope;     // The flags of revert, without the operands.
   std::optional<Duration> ttl;  // -ttl of a key, lock or token; nullopt if not given.
   std::string lease;            // put: the ID of the lease to attach the key to, or empty.
   std::string if_revision;      // put, del: the mod revision that the key must have, or empty.

@@ -6,7 +6,7 @@
 #include "core/time_format.hpp"
 #include "net/base64.hpp"
 #include "net/http/message.hpp"
-#include "net/legible/value.hpp"
+#include "viz/values/value.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/core.h>
@@ -89,7 +89,7 @@ void print_value(Context& context, const std::string& key, const std::string& va
   if (!context.options.decodes) {
     return cli::print_value(context.streams, value);
   }
-  const legible::Description description = legible::describe(key, value);
+  const viz::values::Description description = viz::values::describe(key, value);
   context.streams.out << "# " << escape_controls(description.title);
   for (const std::string& line : description.lines) {
     context.streams.out << "\n" << escape_controls(line);

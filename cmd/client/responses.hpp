@@ -5,7 +5,7 @@
 #include "cmd/cli/past.hpp"
 #include "cmd/cli/streams.hpp"
 #include "cmd/client/options.hpp"
-#include "net/archive/reader.hpp"
+#include "viz/archive/reader.hpp"
 
 #include <boost/json/array.hpp>
 #include <boost/json/value.hpp>
@@ -37,7 +37,7 @@ struct Context {
   cli::OperationReporter& reporter;  // Reports operations to vizor; disabled without -vizor.
   cli::Streams streams;
   // Both are null without -from. With it, `cluster` sends its requests to the archive.
-  archive::Reader* archive = nullptr;
+  viz::archive::Reader* archive = nullptr;
   cli::Progress* progress = nullptr;  // Shows the archive's reads.
 };
 

@@ -1,4 +1,4 @@
-#include "net/revert/revert.hpp"
+#include "viz/revert/revert.hpp"
 
 #include "cmd/cli/past.hpp"
 #include "cmd/cli/usage_error.hpp"
@@ -6,9 +6,9 @@
 #include "cmd/client/subcommands.hpp"
 #include "core/json_writer.hpp"
 #include "core/time_format.hpp"
-#include "net/archive/reader.hpp"
 #include "net/base64.hpp"
 #include "net/clock.hpp"
+#include "viz/archive/reader.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/core.h>
@@ -18,7 +18,7 @@
 #include <ostream>
 #include <stdexcept>
 
-// The subcommand revert, which shows the plan of net/revert and asks before it writes.
+// The subcommand revert, which shows the plan of viz/revert and asks before it writes.
 
 namespace graftd::client {
 namespace {
@@ -30,7 +30,7 @@ constexpr std::string_view backup_advice =
 
 class Revert {
  public:
-  Revert(Context& context, revert::Scope scope)
+  Revert(Context& context, viz::revert::Scope scope)
       : context_(context),
         options_(context.options),
         scope_(std::move(scope)),
@@ -45,8 +45,9 @@ class Revert {
     try {
       make_plan();
       print_preview();
-      std::erase_if(plan_.steps, [](const revert::Step& step) { return !step.skipped.empty(); });
-      if (plan_.steps.size() > revert::batch_keys_max && context_.archive == nullptr) {
+      std::erase_if(plan_.steps,
+                    [](const viz::revert::Step& step) { return !step.skipped.empty(); });
+      if (plan_.steps.size() > viz::revert::batch_keys_max && context_.archive == nullptr) {
         messages() << backup_advice;
       }
       if (!plan_.steps.empty() && confirm(context_, "Make these changes?")) {
@@ -64,14 +65,15 @@ class Revert {
 
  private:
   void make_plan() {
-    revert::Planner planner(scope_);
+    viz::revert::Planner planner(scope_);
     if (context_.archive != nullptr) {
       read_archive(planner);
     } else {
       revision_ = options_.at.revision ? *options_.at.revision : find_revision(*options_.at.time);
-      read_keys(client_, scope_, revision_, [&](const std::string& key, revert::Stored stored) {
-        planner.add_past(key, std::move(stored));
-      });
+      read_keys(
+          client_, scope_, revision_, [&](const std::string& key, viz::revert::Stored stored) {
+            planner.add_past(key, std::move(stored));
+          });
     }
     if (options_.at.time && revision_ == Revision{1}) {
       throw std::runtime_error(fmt::format(
@@ -79,10 +81,10 @@ class Revert {
           "to delete all of these keys",
           format_rfc3339_us(*options_.at.time)));
     }
-    read_keys(client_, scope_, {}, [&](const std::string& key, const revert::Stored& stored) {
+    read_keys(client_, scope_, {}, [&](const std::string& key, const viz::revert::Stored& stored) {
       planner.add_present(key, stored);
     });
-    plan_ = planner.finish(revert::ask(client_));
+    plan_ = planner.finish(viz::revert::ask(client_));
     if (context_.archive != nullptr && !context_.archive->archive().is_backup()) {
       check_origin(context_.archive->archive(), context_.archive->moment());
     }
@@ -132,7 +134,7 @@ class Revert {
     return {*revision};
   }
 
-  void read_archive(revert::Planner& planner) {
+  void read_archive(viz::revert::Planner& planner) {
     store::archive::Archive& archive = context_.archive->archive();
     const store::archive::Moment& moment = context_.archive->moment();
     revision_ = moment.revision;
@@ -150,7 +152,7 @@ class Revert {
     context_.progress->clear();
   }
 
-  void print(const revert::Step& step) const {
+  void print(const viz::revert::Step& step) const {
     if (options_.output == OutputFormat::json) {
       const bool is_text = to_valid_utf8(step.key) == step.key;
       boost::json::object line{
@@ -174,7 +176,7 @@ class Revert {
   }
 
   void print_preview() const {
-    for (const revert::Step& step : plan_.steps) {
+    for (const viz::revert::Step& step : plan_.steps) {
       print(step);
     }
     const std::string source = fmt::format(
@@ -190,7 +192,7 @@ class Revert {
   void write() {
     is_writing_ = true;
     cli::Progress progress(context_.streams, "Writing keys");
-    write_steps(client_, plan_.steps, [&](const revert::Step& step) {
+    write_steps(client_, plan_.steps, [&](const viz::revert::Step& step) {
       if (step.skipped.empty()) {
         progress.update(++written_, plan_.steps.size());
       } else {
@@ -222,10 +224,10 @@ class Revert {
 
   Context& context_;
   const Options& options_;
-  revert::Scope scope_;
+  viz::revert::Scope scope_;
   etcdclient::Client client_;
   Revision revision_;  // The one to return to.
-  revert::Plan plan_;
+  viz::revert::Plan plan_;
   bool is_writing_ = false;
   std::size_t written_ = 0;
 };
@@ -234,7 +236,7 @@ class Revert {
 
 int run_revert(Context& context) {
   const Options& options = context.options;
-  revert::Scope scope = options.scope;
+  viz::revert::Scope scope = options.scope;
   scope.operands = context.operands;
   if (scope.operands.empty() && !scope.name_space.empty()) {
     scope.operands = {"/registry/"};

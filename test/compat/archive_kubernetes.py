@@ -3,7 +3,7 @@
 
 Deletes a namespace, compacts, finds the deletion through vizor, and reverts it while the controllers run. Then
 destroys the cluster, and restores the moment before the deletion from a copy in S3, into etcd and into graftd.
-Also compares the field names in net/legible/schema.cpp with those of real objects.
+Also compares the field names in viz/values/schema.cpp with those of real objects.
 
 Usage: test/compat/with-tools.sh test/compat/archive_kubernetes.py [--save DIR]
 Exits with 77 (skipped) if one of its tools is missing. Uses the etcd in $ETCD or PATH, and the graftd binary in
@@ -118,8 +118,8 @@ class Archive:
 
 
 def read_schema():
-    """Returns the table of net/legible/schema.cpp as {message: {field name: type}}."""
-    rows = re.findall(r'\{"(\w+)",((?:\s+"[^"]*")+)\}', (REPOSITORY / "net/legible/schema.cpp").read_text())
+    """Returns the table of viz/values/schema.cpp as {message: {field name: type}}."""
+    rows = re.findall(r'\{"(\w+)",((?:\s+"[^"]*")+)\}', (REPOSITORY / "viz/values/schema.cpp").read_text())
     return {message: dict(re.findall(r"\d+=(\w+):?(\w*)", fields)) for message, fields in rows}
 
 

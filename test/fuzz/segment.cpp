@@ -6,9 +6,9 @@
 #include "store/archive/segment.hpp"
 
 #include "core/ensure.hpp"
-#include "net/legible/value.hpp"
 #include "store/data_directory.hpp"
 #include "test/fuzz/fuzz.hpp"
+#include "viz/values/value.hpp"
 
 #include <zlib.h>
 
@@ -75,6 +75,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   fuzz::read_segment(fuzz::with_head(input, values), file);
   fuzz::read_segment(fuzz::with_head(fuzz::head_for(file, input, values), values), file);
   store::archive::parse_file_name(file.generation, input);
-  legible::describe("key", input, input.substr(0, size / 2));
+  viz::values::describe("key", input, input.substr(0, size / 2));
   return 0;
 }

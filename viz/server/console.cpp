@@ -2,9 +2,9 @@
 
 #include "net/base64.hpp"
 #include "net/json_text.hpp"
-#include "net/legible/value.hpp"
-#include "net/revert/revert.hpp"
 #include "viz/json_value.hpp"
+#include "viz/revert/revert.hpp"
+#include "viz/values/value.hpp"
 
 #include <boost/json.hpp>
 
@@ -71,7 +71,7 @@ http::Response describe_value(const http::Request& request) {
   constexpr std::size_t lines_max = 2000;
   const boost::json::object body = parse_body(request);
   const std::string before = get_bytes(body, "before");
-  legible::Description description = legible::describe(
+  values::Description description = values::describe(
       get_bytes(body, "key"),
       get_bytes(body, "value"),
       body.contains("before") ? std::optional<std::string_view>(before) : std::nullopt);

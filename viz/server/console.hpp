@@ -10,7 +10,7 @@
 namespace graftd::viz::server {
 
 // Answers POST /vizor/describe, {"key","value","before"}, with the fields of a
-// legible::Description. "before" is optional. "omitted_lines" counts those beyond the first 2,000.
+// values::Description. "before" is optional. "omitted_lines" counts those beyond the first 2,000.
 http::Response describe_value(const http::Request& request);
 
 // Answers POST /vizor/revert, {"operand","exact","namespace","deleted","leased","revision"}, with a

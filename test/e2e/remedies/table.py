@@ -195,7 +195,7 @@ ARCHIVE_REMEDIES = {
     "cmd/restore: Stop all members, and restore it on each":
         "the_printed_command_restores_graftd_beyond_every_archived_revision",
     "store/archive: Replace it from a copy": "a_damaged_file_can_be_replaced_from_a_copy_or_moved_away",
-    "net/revert: Use -force only if": "a_secret_with_a_retired_encryption_key_is_skipped_unless_forced",
+    "viz/revert: Use -force only if": "a_secret_with_a_retired_encryption_key_is_skipped_unless_forced",
 }
 
 # Literals that have the words of advice but are none, by reason. An entry is the start of a path, or "PATH: WORDS".
@@ -221,7 +221,7 @@ NOT_REMEDIES = {
         "viz/explain/catalog.cpp: |", "viz/explain: If it was reinstalled"],
     "The word is part of a statement or a name, and not of an instruction.": [
         "cmd/demo: export ",
-        "net/revert: {} to restore", "cmd/node: after the move, a job", "cmd/node: has no further effect",
+        "viz/revert: {} to restore", "cmd/node: after the move, a job", "cmd/node: has no further effect",
         "cmd/node: has replaced th", "cmd/node: names this member, so", "cmd/node: the day of the move",
         "cmd/node: the force flag", "cmd/node: this node will replace member", "cmd/node/log: member rejoined",
         "cmd/restore: an export needs room", "cmd/restore: graftd restore: warning:",

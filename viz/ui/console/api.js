@@ -133,7 +133,7 @@ export async function compareAndSwap({ key, modRevision, value, lease }) {
 }
 
 /**
- * Has vizor decode a value, or compare it with `before` (net/legible/value.hpp).
+ * Has vizor decode a value, or compare it with `before` (viz/values/value.hpp).
  * @param {Bytes} key
  * @param {Bytes} value
  * @param {Bytes} [before]

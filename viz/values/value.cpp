@@ -1,15 +1,15 @@
-#include "net/legible/value.hpp"
+#include "viz/values/value.hpp"
 
 #include "net/json_value.hpp"
-#include "net/legible/kubernetes.hpp"
-#include "net/legible/text.hpp"
+#include "viz/values/kubernetes.hpp"
+#include "viz/values/text.hpp"
 
 #include <fmt/core.h>
 
 #include <algorithm>
 #include <span>
 
-namespace graftd::legible {
+namespace graftd::viz::values {
 namespace {
 
 using Lines = std::vector<std::string>;
@@ -157,4 +157,4 @@ Lines diff_lines(const Lines& before, const Lines& after) {
   return keep_changes_and_context(merged);
 }
 
-}  // namespace graftd::legible
+}  // namespace graftd::viz::values

@@ -1,4 +1,4 @@
-#include "net/archive/console.hpp"
+#include "viz/archive/console.hpp"
 
 #include "core/time_format.hpp"
 #include "core/timestamp.hpp"
@@ -9,7 +9,7 @@
 #include <cstdlib>
 #include <filesystem>
 
-namespace graftd::archive {
+namespace graftd::viz::archive {
 namespace {
 
 Revision revision_parameter(const http::Request& request, std::string_view name) {
@@ -65,4 +65,4 @@ http::Response Console::answer(const http::Request& request) {
   }
 }
 
-}  // namespace graftd::archive
+}  // namespace graftd::viz::archive

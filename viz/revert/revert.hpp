@@ -1,7 +1,7 @@
 #pragma once
 
 #include "net/etcdclient/client.hpp"
-#include "net/revert/plan.hpp"
+#include "viz/revert/plan.hpp"
 
 #include <functional>
 #include <span>
@@ -15,7 +15,7 @@
 //
 // The functions block, and throw like etcdclient::Client.
 
-namespace graftd::revert {
+namespace graftd::viz::revert {
 
 // Receives one key that a Scope covers.
 using KeyVisitor = std::function<void(const std::string& key, Stored stored)>;
@@ -39,4 +39,4 @@ void write_steps(etcdclient::Client& client,
 // The most keys in one transaction. etcd allows 128 by default.
 constexpr std::size_t batch_keys_max = 64;
 
-}  // namespace graftd::revert
+}  // namespace graftd::viz::revert

@@ -1,12 +1,12 @@
 #pragma once
 
-#include "net/archive/reader.hpp"
+#include "viz/archive/reader.hpp"
 
 #include <memory>
 #include <mutex>
 #include <string>
 
-namespace graftd::archive {
+namespace graftd::viz::archive {
 
 // The archive of `graftd vizor -archive`. It keeps the keys of the latest moment that was read.
 // Thread-safe.
@@ -27,4 +27,4 @@ class Console {
   std::unique_ptr<Reader> reader_;  // Null unless it has a moment.
 };
 
-}  // namespace graftd::archive
+}  // namespace graftd::viz::archive

@@ -1,11 +1,11 @@
-#include "net/legible/value.hpp"
+#include "viz/values/value.hpp"
 
-#include "net/legible/kubernetes.hpp"
-#include "test/net/legible/objects.hpp"
+#include "test/viz/values/objects.hpp"
+#include "viz/values/kubernetes.hpp"
 
 #include <doctest/doctest.h>
 
-namespace graftd::legible {
+namespace graftd::viz::values {
 namespace {
 
 using namespace test;
@@ -81,4 +81,4 @@ TEST_CASE("a diff has the changed lines with their context and their parents") {
 }
 
 }  // namespace
-}  // namespace graftd::legible
+}  // namespace graftd::viz::values

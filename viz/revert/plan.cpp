@@ -1,7 +1,7 @@
-#include "net/revert/plan.hpp"
+#include "viz/revert/plan.hpp"
 
 #include "core/json_writer.hpp"
-#include "net/legible/kubernetes.hpp"
+#include "viz/values/kubernetes.hpp"
 
 #include <fmt/core.h>
 
@@ -10,7 +10,7 @@
 #include <set>
 #include <utility>
 
-namespace graftd::revert {
+namespace graftd::viz::revert {
 namespace {
 
 // The stages, except that an object is one stage after its last owner. The owners of an encrypted
@@ -21,7 +21,7 @@ constexpr std::size_t encrypted_stage = 32;
 constexpr std::size_t deletion_stage = 64;
 
 // The past value of each step, if it is a Kubernetes object.
-using Objects = std::vector<std::optional<legible::KubernetesObject>>;
+using Objects = std::vector<std::optional<values::KubernetesObject>>;
 
 bool contains(std::string_view key, std::string_view part) {
   return key.find(part) != std::string_view::npos;
@@ -44,7 +44,7 @@ class RetiredKeys {
   explicit RetiredKeys(const Questions& questions) : questions_(questions) {}
 
   bool includes(const std::string& key, std::string_view value, bool is_secret) {
-    const std::string wanted(legible::encryption_prefix(value));
+    const std::string wanted(values::encryption_prefix(value));
     if (wanted.empty() && !is_secret) {
       return false;
     }
@@ -52,7 +52,7 @@ class RetiredKeys {
     if (is_new) {
       bool& is_retired = verdict->second = !wanted.empty();
       questions_.for_each_value(resource_prefix(key), [&](std::string_view live) {
-        return is_retired = legible::encryption_prefix(live) != wanted;
+        return is_retired = values::encryption_prefix(live) != wanted;
       });
     }
     return verdict->second;
@@ -63,11 +63,11 @@ class RetiredKeys {
   std::map<std::pair<std::string, std::string>, bool> verdicts_;
 };
 
-bool is_terminating_namespace(const std::optional<legible::KubernetesObject>& object) {
+bool is_terminating_namespace(const std::optional<values::KubernetesObject>& object) {
   return object && object->is_being_deleted && object->kind == "Namespace";
 }
 
-const std::string& namespace_of(const legible::KubernetesObject& object) {
+const std::string& namespace_of(const values::KubernetesObject& object) {
   return object.kind == "Namespace" ? object.name : object.name_space;
 }
 
@@ -136,13 +136,13 @@ void place_after_owners(std::vector<Step>& steps, const Objects& objects) {
   }
 }
 
-std::size_t first_stage(const Step& step, const std::optional<legible::KubernetesObject>& object) {
+std::size_t first_stage(const Step& step, const std::optional<values::KubernetesObject>& object) {
   // Controllers create these two as soon as they see a namespace.
   if (step.key.ends_with("/kube-root-ca.crt") ||
       (contains(step.key, "/serviceaccounts/") && step.key.ends_with("/default"))) {
     return container_stage;
   }
-  if (legible::encryption_prefix(step.past->value).empty()) {
+  if (values::encryption_prefix(step.past->value).empty()) {
     return object && (object->kind == "Namespace" || object->kind == "CustomResourceDefinition")
                ? container_stage
                : ordinary_stage;
@@ -202,7 +202,7 @@ std::string Plan::summary() const {
 // A cluster-scoped resource can have the name of the namespace. Events have leases, and would only
 // fill the preview.
 bool Planner::is_in_scope(const std::string& key, std::string_view value) {
-  const auto object = scope_.name_space.empty() ? std::nullopt : legible::decode_object(value);
+  const auto object = scope_.name_space.empty() ? std::nullopt : values::decode_object(value);
   if (object && (namespace_of(*object) != scope_.name_space ||
                  (object->kind == "Event" && !scope_.with_leased))) {
     return false;
@@ -227,7 +227,7 @@ void Planner::add_present(const std::string& key, const Stored& stored) {
   step.mod_revision = stored.mod_revision;
   step.skipped = stored.lease != 0 && !scope_.with_leased ? "it has a lease" : "";
   // Deleting an object first could make its controller create it again.
-  const std::optional<legible::KubernetesObject> object = legible::decode_object(stored.value);
+  const std::optional<values::KubernetesObject> object = values::decode_object(stored.value);
   step.stage = object ? deletion_stage : ordinary_stage;
   if (scope_.only_deleted ||
       (step.past && step.past->value == stored.value && step.past->lease == stored.lease)) {
@@ -260,7 +260,7 @@ Plan Planner::finish(const Questions& questions) {
   for (auto& [key, planned] : std::exchange(steps_, {})) {
     Step& step = plan.steps.emplace_back(std::move(planned));
     step.key = key;
-    objects.push_back(step.past ? legible::decode_object(step.past->value) : std::nullopt);
+    objects.push_back(step.past ? values::decode_object(step.past->value) : std::nullopt);
     step.stage = step.past ? first_stage(step, objects.back()) : step.stage;
     const std::uint64_t lease = step.past ? step.past->lease : 0;
     if (!step.skipped.empty() || (lease != 0 && !scope_.with_leased)) {
@@ -284,4 +284,4 @@ Plan Planner::finish(const Questions& questions) {
   return plan;
 }
 
-}  // namespace graftd::revert
+}  // namespace graftd::viz::revert

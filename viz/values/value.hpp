@@ -13,7 +13,7 @@
 //
 // The results can contain any bytes of the input, so the caller must escape them.
 
-namespace graftd::legible {
+namespace graftd::viz::values {
 
 // A value in a form that a person can read.
 struct Description {
@@ -34,4 +34,4 @@ Description describe(std::string_view key,
 std::vector<std::string> diff_lines(const std::vector<std::string>& before,
                                     const std::vector<std::string>& after);
 
-}  // namespace graftd::legible
+}  // namespace graftd::viz::values

@@ -1,10 +1,10 @@
-#include "net/legible/kubernetes.hpp"
+#include "viz/values/kubernetes.hpp"
 
 #include "core/bytes.hpp"
 #include "core/time_format.hpp"
 #include "net/json_value.hpp"
-#include "net/legible/schema.hpp"
-#include "net/legible/text.hpp"
+#include "viz/values/schema.hpp"
+#include "viz/values/text.hpp"
 
 #include <boost/json/parse.hpp>
 #include <climits>
@@ -13,7 +13,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace graftd::legible {
+namespace graftd::viz::values {
 namespace {
 
 constexpr std::string_view protobuf_magic("k8s\0", 4);
@@ -216,4 +216,4 @@ std::string_view encryption_prefix(std::string_view value) {
   return value.substr(0, size);
 }
 
-}  // namespace graftd::legible
+}  // namespace graftd::viz::values

@@ -13,7 +13,7 @@
 // Answers reads of graftd's HTTP API (docs/reference/http-api.md) from an archive or a backup, so
 // that `graftd client` and the web UI treat the past like a member.
 
-namespace graftd::archive {
+namespace graftd::viz::archive {
 
 using store::archive::When;
 
@@ -78,4 +78,4 @@ class Reader {
   store::archive::State state_;
 };
 
-}  // namespace graftd::archive
+}  // namespace graftd::viz::archive

@@ -6,7 +6,7 @@
 
 // Shows arbitrary bytes as lines.
 
-namespace graftd::legible {
+namespace graftd::viz::values {
 
 // Returns true if `bytes` is UTF-8 without control characters, other than tabs and line ends.
 bool is_plain_text(std::string_view bytes);
@@ -14,4 +14,4 @@ bool is_plain_text(std::string_view bytes);
 // Returns the lines of plain text, and otherwise a hexadecimal dump of the first 32 KiB.
 std::vector<std::string> to_lines(std::string_view bytes);
 
-}  // namespace graftd::legible
+}  // namespace graftd::viz::values

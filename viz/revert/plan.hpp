@@ -14,7 +14,7 @@
 
 // Decides what a revert writes, without I/O. See revert.hpp for an overview.
 
-namespace graftd::revert {
+namespace graftd::viz::revert {
 
 // Thrown if a revert cannot be planned. Nothing has been written. what() is for the operator.
 struct PlanError : std::runtime_error {
@@ -102,4 +102,4 @@ class Planner {
       terminating_;  // The namespaces that stay as they are, and are being deleted.
 };
 
-}  // namespace graftd::revert
+}  // namespace graftd::viz::revert

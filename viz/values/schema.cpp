@@ -1,4 +1,4 @@
-#include "net/legible/schema.hpp"
+#include "viz/values/schema.hpp"
 
 #include <fmt/core.h>
 
@@ -7,7 +7,7 @@
 #include <map>
 #include <utility>
 
-namespace graftd::legible {
+namespace graftd::viz::values {
 namespace {
 
 // Each field is " NUMBER=name" or " NUMBER=name:Type". Kubernetes never changes the numbers of a
@@ -140,4 +140,4 @@ FieldSchema find_field(std::string_view message, int number) {
   return {name, field.substr(std::min(field.size(), name.size() + 1))};
 }
 
-}  // namespace graftd::legible
+}  // namespace graftd::viz::values

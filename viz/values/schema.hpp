@@ -4,7 +4,7 @@
 
 // The names of the fields in Kubernetes' protobuf messages, as its YAML spells them.
 
-namespace graftd::legible {
+namespace graftd::viz::values {
 
 // One field. `type` is a message that find_field() knows, one of "bool", "Map", "QuantityMap",
 // "Time" and "IntOrString", or else empty.
@@ -16,4 +16,4 @@ struct FieldSchema {
 // Looks up the field `number` of `message`, which is a kind or the type of another field.
 FieldSchema find_field(std::string_view message, int number);
 
-}  // namespace graftd::legible
+}  // namespace graftd::viz::values

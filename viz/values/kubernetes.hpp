@@ -8,7 +8,7 @@
 // Decodes the objects that Kubernetes' API server stores: protobuf for the built-in kinds, and JSON
 // for custom resources. The input is untrusted, and the functions never throw because of it.
 
-namespace graftd::legible {
+namespace graftd::viz::values {
 
 // What identifies a Kubernetes object and ties it to others.
 struct KubernetesObject {
@@ -32,4 +32,4 @@ std::optional<std::vector<std::string>> object_lines(std::string_view value);
 // Returns the prefix "k8s:enc:PROVIDER:VERSION:NAME:" of an encrypted value, or an empty string.
 std::string_view encryption_prefix(std::string_view value);
 
-}  // namespace graftd::legible
+}  // namespace graftd::viz::values

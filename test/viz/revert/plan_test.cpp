@@ -1,10 +1,10 @@
-#include "net/revert/plan.hpp"
+#include "viz/revert/plan.hpp"
 
-#include "test/net/legible/objects.hpp"
+#include "test/viz/values/objects.hpp"
 
 #include <doctest/doctest.h>
 
-namespace graftd::revert {
+namespace graftd::viz::revert {
 namespace {
 
 using namespace test;
@@ -120,4 +120,4 @@ TEST_CASE("a Secret is skipped unless a present Secret is stored in the same way
 }
 
 }  // namespace
-}  // namespace graftd::revert
+}  // namespace graftd::viz::revert

@@ -1,4 +1,4 @@
-#include "net/archive/reader.hpp"
+#include "viz/archive/reader.hpp"
 
 #include "core/json_writer.hpp"
 #include "core/kv/inspection.hpp"
@@ -15,7 +15,7 @@
 #include <map>
 #include <utility>
 
-namespace graftd::archive {
+namespace graftd::viz::archive {
 namespace {
 
 using store::archive::Change;
@@ -335,4 +335,4 @@ http::Response Reader::history(const http::Request& request) {
       200, body + ",\"notes\":" + net::to_json_text(boost::json::value_from(page.notes)) + "}");
 }
 
-}  // namespace graftd::archive
+}  // namespace graftd::viz::archive

@@ -1,9 +1,9 @@
-#include "net/revert/revert.hpp"
+#include "viz/revert/revert.hpp"
 
 #include <algorithm>
 #include <utility>
 
-namespace graftd::revert {
+namespace graftd::viz::revert {
 namespace {
 
 namespace pb = etcdserverpb;
@@ -193,4 +193,4 @@ void write_steps(etcdclient::Client& client,
   }
 }
 
-}  // namespace graftd::revert
+}  // namespace graftd::viz::revert

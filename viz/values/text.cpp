@@ -1,4 +1,4 @@
-#include "net/legible/text.hpp"
+#include "viz/values/text.hpp"
 
 #include "core/json_writer.hpp"
 
@@ -7,7 +7,7 @@
 
 #include <algorithm>
 
-namespace graftd::legible {
+namespace graftd::viz::values {
 
 bool is_plain_text(std::string_view bytes) {
   const auto is_unusual = [](unsigned char c) {
@@ -38,4 +38,4 @@ std::vector<std::string> to_lines(std::string_view bytes) {
   return lines;
 }
 
-}  // namespace graftd::legible
+}  // namespace graftd::viz::values
