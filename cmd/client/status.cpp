@@ -3,11 +3,11 @@
 #include "cmd/client/incident.hpp"
 #include "cmd/client/subcommands.hpp"
 #include "net/clock.hpp"
-#include "net/diagnosis/finding.hpp"
-#include "net/diagnosis/member_report.hpp"
-#include "net/diagnosis/verdict.hpp"
+#include "net/health/member_report.hpp"
 #include "net/http/served_by_header.hpp"
 #include "net/json_text.hpp"
+#include "viz/diagnosis/finding.hpp"
+#include "viz/diagnosis/verdict.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/format.h>
@@ -34,8 +34,8 @@ struct EndpointStatus {
   std::string error;  // Empty if the node returned its status.
   std::optional<IncidentSummary> incident;
   // The findings that name this member or none of the members that responded, worst first.
-  std::vector<diagnosis::Finding> findings{};
-  std::optional<diagnosis::MemberReport> report{};
+  std::vector<viz::diagnosis::Finding> findings{};
+  std::optional<health::MemberReport> report{};
   std::string id{};          // From the status or the member list; empty if unknown.
   bool is_left_out = false;  // The node was not asked, because it may not receive the credentials.
 };
@@ -54,7 +54,7 @@ EndpointStatus parse_status(const HostPort& endpoint, const cli::HttpResult& res
     return node;
   }
   node.id = cli::field_text(node.status, "id");
-  node.report = diagnosis::report_in_status(node.status.get_object());
+  node.report = health::report_in_status(node.status.get_object());
   return node;
 }
 
@@ -70,20 +70,21 @@ void fetch_statuses(Context& context,
   }
 }
 
-bool names_member(const diagnosis::Finding& finding, const EndpointStatus& node) {
+bool names_member(const viz::diagnosis::Finding& finding, const EndpointStatus& node) {
   return std::ranges::count(finding.members, node.id) > 0;
 }
 
 // A member with an expired certificate cannot return its report, so the handshake is the evidence.
-void add_expired_certificates(std::vector<EndpointStatus>& nodes, diagnosis::Verdict& verdict) {
+void add_expired_certificates(std::vector<EndpointStatus>& nodes,
+                              viz::diagnosis::Verdict& verdict) {
   for (EndpointStatus& node : nodes) {
     if (node.error.find("its certificate has expired") == std::string::npos) {
       continue;
     }
     const std::string& name = node.id.empty() ? node.endpoint : node.id;
     node.findings.push_back(
-        {.cause = diagnosis::CauseCode::peer_certificate,
-         .severity = diagnosis::Severity::critical,
+        {.cause = viz::diagnosis::CauseCode::peer_certificate,
+         .severity = viz::diagnosis::Severity::critical,
          .members = {name},
          .ongoing = true,
          .count = 1,
@@ -95,27 +96,27 @@ void add_expired_certificates(std::vector<EndpointStatus>& nodes, diagnosis::Ver
     verdict.findings.push_back(node.findings.back());
     verdict.needs_action = true;
   }
-  diagnosis::sort_worst_first(verdict.findings);
+  viz::diagnosis::sort_worst_first(verdict.findings);
 }
 
 std::int64_t wall_time_us() { return net::timestamps_now().wall.time_since_epoch().count(); }
 
 // All reports are current, because the members have just returned them.
-diagnosis::Verdict judge_members(const std::vector<EndpointStatus>& nodes) {
+viz::diagnosis::Verdict judge_members(const std::vector<EndpointStatus>& nodes) {
   const std::int64_t now_us = wall_time_us();
   std::set<std::pair<std::string, std::string>> seen;
-  std::vector<diagnosis::MemberReport> reports;
+  std::vector<health::MemberReport> reports;
   for (const EndpointStatus& node : nodes) {
     if (node.report && seen.emplace(node.report->cluster, node.id).second) {
       reports.emplace_back(*node.report).observed_us = now_us;
     }
   }
-  return diagnosis::judge(reports, now_us);
+  return viz::diagnosis::judge(reports, now_us);
 }
 
 void assign_findings(std::vector<EndpointStatus>& nodes,
-                     const std::vector<diagnosis::Finding>& findings) {
-  for (const diagnosis::Finding& finding : findings) {
+                     const std::vector<viz::diagnosis::Finding>& findings) {
+  for (const viz::diagnosis::Finding& finding : findings) {
     const auto is_named = [&](const EndpointStatus& node) {
       return node.error.empty() && names_member(finding, node);
     };
@@ -128,19 +129,19 @@ void assign_findings(std::vector<EndpointStatus>& nodes,
   }
 }
 
-std::string format_headline(const diagnosis::Verdict& verdict) {
+std::string format_headline(const viz::diagnosis::Verdict& verdict) {
   return fmt::format("{}{}{}",
                      fmt::join(verdict.headline, " "),
                      verdict.details.empty() ? "" : " ",
                      verdict.details);
 }
 
-std::string format_findings(const std::vector<diagnosis::Finding>& findings) {
+std::string format_findings(const std::vector<viz::diagnosis::Finding>& findings) {
   std::string text;
-  for (const diagnosis::Finding& finding : findings) {
+  for (const viz::diagnosis::Finding& finding : findings) {
     text += fmt::format("\n{} [{}]: {}\n  {}\n  {}\n",
-                        diagnosis::name_of(finding.severity),
-                        diagnosis::name_of(finding.cause),
+                        viz::diagnosis::name_of(finding.severity),
+                        viz::diagnosis::name_of(finding.cause),
                         finding.explanation,
                         finding.consequence,
                         finding.advice);
@@ -149,8 +150,9 @@ std::string format_findings(const std::vector<diagnosis::Finding>& findings) {
 }
 
 // Returns the PROBLEM column: the node's standing, or else the cause of its worst ongoing finding.
-std::string_view format_problem(const EndpointStatus& node, const diagnosis::Verdict& verdict) {
-  using diagnosis::Standing;
+std::string_view format_problem(const EndpointStatus& node,
+                                const viz::diagnosis::Verdict& verdict) {
+  using viz::diagnosis::Standing;
   const Standing standing = verdict.members.contains(node.id) ? verdict.members.at(node.id)
                             : node.error.empty()              ? Standing::serving
                                                               : Standing::unreported;
@@ -160,12 +162,14 @@ std::string_view format_problem(const EndpointStatus& node, const diagnosis::Ver
   if (node.is_left_out && standing == Standing::unreported) {
     return "left out";
   }
-  const auto worst = std::ranges::find_if(node.findings, [&](const diagnosis::Finding& finding) {
-    return finding.ongoing && finding.severity != diagnosis::Severity::info &&
-           finding.cause != diagnosis::CauseCode::failing_client && names_member(finding, node);
-  });
+  const auto worst =
+      std::ranges::find_if(node.findings, [&](const viz::diagnosis::Finding& finding) {
+        return finding.ongoing && finding.severity != viz::diagnosis::Severity::info &&
+               finding.cause != viz::diagnosis::CauseCode::failing_client &&
+               names_member(finding, node);
+      });
   return worst != node.findings.end() && (standing >= Standing::unreported ||
-                                          worst->cause == diagnosis::CauseCode::data_corrupt)
+                                          worst->cause == viz::diagnosis::CauseCode::data_corrupt)
              ? name_of(worst->cause)
              : describe(standing);
 }
@@ -189,7 +193,7 @@ std::string format_quota(const EndpointStatus& node) {
 
 std::string format_status_table(const cli::Streams& streams,
                                 const std::vector<EndpointStatus>& nodes,
-                                const diagnosis::Verdict& verdict) {
+                                const viz::diagnosis::Verdict& verdict) {
   std::vector<cli::Row> rows = {
       {"ENDPOINT", "ID", "ROLE", "TERM", "LEADER", "COMMIT", "USED/QUOTA", "VERSION", "PROBLEM"}};
   std::vector<std::optional<cli::Color>> colors = {cli::Color::gray};
@@ -211,7 +215,7 @@ std::string format_status_table(const cli::Streams& streams,
     rows.push_back(std::move(row));
   }
   for (const auto& [id, standing] : verdict.members) {
-    if (standing == diagnosis::Standing::unstarted &&
+    if (standing == viz::diagnosis::Standing::unstarted &&
         std::ranges::count(nodes, id, &EndpointStatus::id) == 0) {
       cli::Row row(rows.front().size(), "-");
       row[1] = id;
@@ -224,7 +228,7 @@ std::string format_status_table(const cli::Streams& streams,
 }
 
 std::string format_status_json(const std::vector<EndpointStatus>& nodes,
-                               const diagnosis::Verdict& verdict) {
+                               const viz::diagnosis::Verdict& verdict) {
   boost::json::array entries;
   for (const EndpointStatus& node : nodes) {
     boost::json::object entry{{"endpoint", node.endpoint}};
@@ -234,8 +238,8 @@ std::string format_status_json(const std::vector<EndpointStatus>& nodes,
       entry["error"] = node.error;
     }
     boost::json::array findings;
-    for (const diagnosis::Finding& finding : node.findings) {
-      findings.push_back(diagnosis::to_json_object(finding));
+    for (const viz::diagnosis::Finding& finding : node.findings) {
+      findings.push_back(viz::diagnosis::to_json_object(finding));
     }
     entry["findings"] = std::move(findings);
     entry["verdict"] = {{"writes", name_of(verdict.writes)},
@@ -341,7 +345,7 @@ int run_status(Context& context) {
   const boost::json::array members = fetch_local_members(context, nodes);
   fetch_other_statuses(context, members, nodes);
   identify_failed_nodes(members, nodes);
-  diagnosis::Verdict verdict = judge_members(nodes);
+  viz::diagnosis::Verdict verdict = judge_members(nodes);
   add_expired_certificates(nodes, verdict);
   std::string errors;
   for (const EndpointStatus& node : nodes) {

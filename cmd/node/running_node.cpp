@@ -8,7 +8,7 @@
 #include "cmd/node/node.hpp"
 #include "cmd/node/options/addresses.hpp"
 #include "cmd/node/options/certificates.hpp"
-#include "net/diagnosis/member_report.hpp"
+#include "net/health/member_report.hpp"
 #include "net/rest/chaos.hpp"
 #include "store/values/file_cell.hpp"
 
@@ -118,8 +118,8 @@ std::string describe_shared_settings(const Options& options) {
       options.requires_client_certificate());
 }
 
-bool is_filling_fast(const diagnosis::MemberReport& report) {
-  return std::ranges::count(report.limits, "quota", &diagnosis::LimitUse::name) > 0;
+bool is_filling_fast(const health::MemberReport& report) {
+  return std::ranges::count(report.limits, "quota", &health::LimitUse::name) > 0;
 }
 
 bool is_record_damaged(const store::DataDirectory& directory) {
@@ -553,7 +553,7 @@ void RunningNode::bypass_slow_disk(event::NodeStat stat, Instant sampled_at) {
   stat_timer_.expires_after(stat_delay_max);
   stat_timer_.async_wait([this, stat = std::move(stat), sampled_at](error_code error) {
     if (error || shutdown_.in_progress() ||
-        (events_sent_until_ >= sampled_at && stat.sync_us_max < diagnosis::slow_fsync_us)) {
+        (events_sent_until_ >= sampled_at && stat.sync_us_max < health::slow_fsync_us)) {
       return;
     }
     const Timestamps now = net::timestamps_now();

@@ -144,7 +144,7 @@ class RunningNode {
   bool has_logged_ready_ = false;
   bool has_logged_link_ = false;
   Term ticked_term_;  // At the previous tick.
-  diagnosis::MemberReport report_;
+  health::MemberReport report_;
   event::NodeStat stat_;  // Of the latest tick.
   bool is_report_outdated_ = false;
   bool is_disk_short_ = false;  // Belongs to the log writer's thread.

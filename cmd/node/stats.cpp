@@ -25,19 +25,19 @@ std::uint64_t database_bytes(const std::string& path) {
   return total;
 }
 
-diagnosis::LimitUse make_limit_use(const char* name,
-                                   const char* what,
-                                   std::uint64_t used,
-                                   std::uint64_t limit) {
+health::LimitUse make_limit_use(const char* name,
+                                const char* what,
+                                std::uint64_t used,
+                                std::uint64_t limit) {
   return {.name = name,
           .used = static_cast<std::int64_t>(used),
           .limit = static_cast<std::int64_t>(limit),
           .what = what};
 }
 
-std::vector<diagnosis::LimitUse> client_limits(const net::ClientBudget& budget,
-                                               const Options& options,
-                                               const std::vector<diagnosis::LimitUse>& previous) {
+std::vector<health::LimitUse> client_limits(const net::ClientBudget& budget,
+                                            const Options& options,
+                                            const std::vector<health::LimitUse>& previous) {
   using net::Resource;
 
   struct Row {
@@ -52,7 +52,7 @@ std::vector<diagnosis::LimitUse> client_limits(const net::ClientBudget& budget,
   const bool lacks_files =
       budget.options().limits.connections < net::ClientBudgetOptions().limits.connections;
   const net::ClientBudgetStats stats = budget.stats();
-  std::vector<diagnosis::LimitUse> uses;
+  std::vector<health::LimitUse> uses;
   for (const Row& row :
        {Row{"http_connections",
             "connections",
@@ -71,11 +71,11 @@ std::vector<diagnosis::LimitUse> client_limits(const net::ClientBudget& budget,
     const net::ResourceAmounts& used = row.is_anonymous ? stats.anonymous_used : stats.used;
     const net::ResourceAmounts& limits =
         row.is_anonymous ? budget.options().anonymous_limits : budget.options().limits;
-    diagnosis::LimitUse& use = uses.emplace_back(
+    health::LimitUse& use = uses.emplace_back(
         make_limit_use(row.name, row.what, used[row.resource], limits[row.resource]));
     use.is_bytes = row.resource == Resource::memory || row.resource == Resource::request_bytes;
     use.setting = row.setting;
-    if (std::ranges::count(previous, use.what, &diagnosis::LimitUse::what) > 0) {
+    if (std::ranges::count(previous, use.what, &health::LimitUse::what) > 0) {
       use.consumer = budget.largest_consumer(row.resource, row.is_anonymous);
     }
   }
@@ -118,9 +118,9 @@ nodelog::OperatorLog::StatusSample StatsCollector::status_sample(const kv::Statu
   return result;
 }
 
-std::vector<diagnosis::LimitUse> StatsCollector::limits(
-    const kv::StatusResponse& status, const std::vector<diagnosis::LimitUse>& previous) const {
-  std::vector<diagnosis::LimitUse> uses =
+std::vector<health::LimitUse> StatsCollector::limits(
+    const kv::StatusResponse& status, const std::vector<health::LimitUse>& previous) const {
+  std::vector<health::LimitUse> uses =
       client_limits(sources_.client_server.budget(), sources_.options, previous);
   const auto count =
       [&](const char* name, const char* what, std::uint64_t used, std::uint64_t limit) {

@@ -7,7 +7,7 @@
 #include "cmd/node/options/options.hpp"
 #include "core/event/event.hpp"
 #include "core/replica/replica.hpp"
-#include "net/diagnosis/member_report.hpp"
+#include "net/health/member_report.hpp"
 #include "net/histogram.hpp"
 #include "net/metrics/process.hpp"
 #include "net/pause_monitor.hpp"
@@ -68,9 +68,8 @@ class StatsCollector {
   // Returns the use of every limit on a sum, without trends. A limit on one item or on a time has
   // no use to measure; reaching it is a client's error. Finding the largest consumer takes long, so
   // it is named only for the limits in `previous`, the list of the previous health report.
-  std::vector<diagnosis::LimitUse> limits(
-      const kv::StatusResponse& status,
-      const std::vector<diagnosis::LimitUse>& previous = {}) const;
+  std::vector<health::LimitUse> limits(const kv::StatusResponse& status,
+                                       const std::vector<health::LimitUse>& previous = {}) const;
 
   // Returns the response to GET /metrics.
   http::Response metrics() const;

@@ -3,8 +3,8 @@
 #include "cmd/cli/command.hpp"
 #include "cmd/cli/help_text.hpp"
 #include "core/json_writer.hpp"
-#include "net/diagnosis/finding.hpp"
 #include "net/json_text.hpp"
+#include "viz/diagnosis/finding.hpp"
 #include "viz/explain/findings.hpp"
 #include "viz/explain/logs.hpp"
 #include "viz/explain/summary.hpp"
@@ -117,7 +117,7 @@ boost::json::object incident_to_json(const viz::timeline::Incident& incident) {
 }
 
 // Returns the fields that findings and other warnings share.
-boost::json::object shared_fields(std::string_view type, const diagnosis::Finding& finding) {
+boost::json::object shared_fields(std::string_view type, const viz::diagnosis::Finding& finding) {
   const auto time_or_null = [](std::int64_t us) {
     return viz::string_or_null(us == 0 ? "" : viz::explain::format_time_us(us));
   };
@@ -130,7 +130,7 @@ boost::json::object shared_fields(std::string_view type, const diagnosis::Findin
           {"evidence", viz::string_or_null(finding.evidence)}};
 }
 
-boost::json::object finding_to_json(const diagnosis::Finding& finding) {
+boost::json::object finding_to_json(const viz::diagnosis::Finding& finding) {
   boost::json::object line = shared_fields("finding", finding);
   line["severity"] = name_of(finding.severity);
   line["cause"] = name_of(finding.cause);
@@ -143,7 +143,7 @@ boost::json::object finding_to_json(const diagnosis::Finding& finding) {
 void print_json(const viz::timeline::Timeline& timeline,
                 const viz::explain::LogFindings& found,
                 std::ostream& out) {
-  for (const diagnosis::Finding& finding : found.findings) {
+  for (const viz::diagnosis::Finding& finding : found.findings) {
     out << net::to_json_text(finding_to_json(finding)) << "\n";
   }
   for (auto incident = timeline.incidents.rbegin(); incident != timeline.incidents.rend();
@@ -165,7 +165,7 @@ void print_json(const viz::timeline::Timeline& timeline,
 std::string format_date(std::int64_t us) { return viz::explain::format_time_us(us).substr(0, 10); }
 
 // Returns a text such as "18 lines from 10:00:00 to 10:09:30".
-std::string format_occurrences(const diagnosis::Finding& finding, bool with_date) {
+std::string format_occurrences(const viz::diagnosis::Finding& finding, bool with_date) {
   const auto format_time = [&](std::int64_t us) {
     return (with_date ? format_date(us) + " " : "") +
            viz::explain::format_time_us(us).substr(11, 8);
@@ -179,7 +179,7 @@ std::string format_occurrences(const diagnosis::Finding& finding, bool with_date
   return text;
 }
 
-void print_finding(const diagnosis::Finding& finding, bool with_date, std::ostream& out) {
+void print_finding(const viz::diagnosis::Finding& finding, bool with_date, std::ostream& out) {
   const auto print_row = [&](std::string_view label, const std::string& text) {
     out << fmt::format("{:<9}{}\n", label, escape_controls(text));
   };
@@ -270,7 +270,7 @@ void print_text(const viz::timeline::Timeline& timeline,
   const viz::explain::ParseStats& stats = analyzer.stats();
   const bool spans_days = format_date(stats.first_us) != format_date(stats.last_us);
   const viz::explain::LogFindings& found = analyzer.findings();
-  for (const diagnosis::Finding& finding : found.findings) {
+  for (const viz::diagnosis::Finding& finding : found.findings) {
     print_finding(finding, spans_days, out);
   }
   std::string date;

@@ -36,20 +36,20 @@ void EventLog::add(std::vector<ingest::StoredEvent> events, std::int64_t now_us)
 
 // Reports bypass the reorder buffer, which holds back the events of a member whose clock is ahead.
 void EventLog::add_reports(const std::vector<ingest::StoredEvent>& events, std::int64_t now_us) {
-  std::vector<diagnosis::MemberReport> reports;
+  std::vector<health::MemberReport> reports;
   for (const ingest::StoredEvent& event : events) {
     if (auto report =
-            event.type == "node.stat" ? diagnosis::report_in_event(event.json) : std::nullopt) {
+            event.type == "node.stat" ? health::report_in_event(event.json) : std::nullopt) {
       reports.emplace_back(*std::move(report)).observed_us = clocks_.date(event, now_us);
       reports.back().is_shipped = is_shipped(event);
       // A member cannot know that an election was the purpose of an experiment.
       const std::int64_t provoked =
-          timeline_builder_.count_leaders_hit(now_us - diagnosis::election_window_us);
+          timeline_builder_.count_leaders_hit(now_us - health::election_window_us);
       reports.back().elections -= std::min(provoked, reports.back().elections);
     }
   }
-  std::ranges::stable_sort(reports, {}, &diagnosis::MemberReport::observed_us);
-  for (diagnosis::MemberReport& report : reports) {
+  std::ranges::stable_sort(reports, {}, &health::MemberReport::observed_us);
+  for (health::MemberReport& report : reports) {
     last_report_us_ = std::max(last_report_us_, report.observed_us);
     monitor_.add(std::move(report), last_report_us_);
   }

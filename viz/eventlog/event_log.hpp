@@ -1,7 +1,7 @@
 #pragma once
 
-#include "net/diagnosis/monitor.hpp"
 #include "viz/check/checker.hpp"
+#include "viz/diagnosis/monitor.hpp"
 #include "viz/eventlog/cluster_view.hpp"
 #include "viz/eventlog/journal.hpp"
 #include "viz/eventlog/member_clocks.hpp"

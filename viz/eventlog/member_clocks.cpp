@@ -1,6 +1,6 @@
 #include "viz/eventlog/member_clocks.hpp"
 
-#include "net/diagnosis/rules.hpp"
+#include "net/health/thresholds.hpp"
 
 #include <algorithm>
 #include <cstddef>

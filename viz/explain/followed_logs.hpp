@@ -1,6 +1,6 @@
 #pragma once
 
-#include "net/diagnosis/finding.hpp"
+#include "viz/diagnosis/finding.hpp"
 #include "viz/explain/bursts.hpp"
 #include "viz/ingest/event.hpp"
 #include "viz/logformat/envelope.hpp"

@@ -1,6 +1,6 @@
 #include "viz/explain/logs.hpp"
 
-#include "net/diagnosis/monitor.hpp"
+#include "viz/diagnosis/monitor.hpp"
 #include "viz/event.hpp"
 #include "viz/explain/correlator.hpp"
 #include "viz/explain/etcd.hpp"

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "net/diagnosis/finding.hpp"
+#include "viz/diagnosis/finding.hpp"
 #include "viz/timeline/activity.hpp"
 #include "viz/timeline/raw_incident.hpp"
 

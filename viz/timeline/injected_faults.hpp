@@ -1,6 +1,6 @@
 #pragma once
 
-#include "net/diagnosis/finding.hpp"
+#include "viz/diagnosis/finding.hpp"
 #include "viz/timeline/observation.hpp"
 
 #include <cstddef>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "net/diagnosis/verdict.hpp"
+#include "viz/diagnosis/verdict.hpp"
 #include "viz/timeline/observation.hpp"
 
 #include <cstddef>

@@ -2,8 +2,8 @@
 
 #include "core/event/json_line.hpp"
 #include "core/json_writer.hpp"
-#include "net/diagnosis/rules.hpp"
-#include "net/diagnosis/text.hpp"
+#include "core/list_text.hpp"
+#include "net/health/thresholds.hpp"
 
 #include <fmt/core.h>
 
@@ -13,6 +13,7 @@
 #include <cmath>
 #include <cstddef>
 #include <limits>
+#include <set>
 #include <string_view>
 #include <variant>
 #include <vector>
@@ -46,7 +47,7 @@ constexpr std::array explained_warnings = {"audit: ",
 LatencyCounts advance_window(std::deque<LatencyCounts>& earlier, const LatencyCounts& total) {
   const LatencyCounts recent = total.since(earlier.front());
   earlier.push_back(total);
-  if (earlier.size() > diagnosis::latency_window_seconds) {
+  if (earlier.size() > health::latency_window_seconds) {
     earlier.pop_front();
   }
   return recent;
@@ -71,7 +72,7 @@ std::string describe_client(const net::LoadTable::Entry& entry) {
   return entry.client ? entry.client->describe() : "";
 }
 
-void add_outliers(const net::Activity::Outliers& outliers, diagnosis::MemberReport& report) {
+void add_outliers(const net::Activity::Outliers& outliers, health::MemberReport& report) {
   if (const auto& [requests, stages] = outliers.delays; requests > 0) {
     report.slow_periods = outliers.delayed_periods;
     report.slow_requests = to_metric(requests);
@@ -94,15 +95,15 @@ void add_outliers(const net::Activity::Outliers& outliers, diagnosis::MemberRepo
 
 // Takes the worst client of each code, so that many clients with one error do not hide another.
 // One address can fill only half of the list.
-void add_failures(const net::Activity::Outliers& outliers, diagnosis::MemberReport& report) {
+void add_failures(const net::Activity::Outliers& outliers, health::MemberReport& report) {
   std::map<std::string, std::size_t> codes_by_address;
   for (const net::ErrorTable::Entry& entry : outliers.persistent_errors) {
     const auto known =
-        std::ranges::find(report.failures, entry.error.code, &diagnosis::ClientFailure::code);
+        std::ranges::find(report.failures, entry.error.code, &health::ClientFailure::code);
     if (known != report.failures.end()) {
       ++known->other_clients;
-    } else if (report.failures.size() < diagnosis::report_failures_max &&
-               ++codes_by_address[entry.client->address] <= diagnosis::report_failures_max / 2) {
+    } else if (report.failures.size() < health::report_failures_max &&
+               ++codes_by_address[entry.client->address] <= health::report_failures_max / 2) {
       report.failures.push_back({.code = entry.error.code,
                                  .count = to_metric(entry.count()),
                                  .client = entry.client->describe(),
@@ -112,7 +113,7 @@ void add_failures(const net::Activity::Outliers& outliers, diagnosis::MemberRepo
   }
 }
 
-void add_warnings(const HealthReporter::Inputs& inputs, diagnosis::MemberReport& report) {
+void add_warnings(const HealthReporter::Inputs& inputs, health::MemberReport& report) {
   for (const auto& [latest, duration] : inputs.warnings) {
     const std::string& text = latest.text;
     // A peer's planned restarts also break its connections.
@@ -122,14 +123,14 @@ void add_warnings(const HealthReporter::Inputs& inputs, diagnosis::MemberReport&
     if (!is_single_loss &&
         std::ranges::none_of(explained_warnings,
                              [&](auto start) { return text.starts_with(start); }) &&
-        std::ranges::count(report.warnings, text, &diagnosis::RepeatedWarning::message) == 0) {
+        std::ranges::count(report.warnings, text, &health::RepeatedWarning::message) == 0) {
       report.warnings.push_back(
           {text, duration.count(), logging::format_message(latest).erase(0, text.size() + 1)});
     }
   }
 }
 
-void add_quota(const HealthReporter::Inputs& inputs, diagnosis::MemberReport& report) {
+void add_quota(const HealthReporter::Inputs& inputs, health::MemberReport& report) {
   const kv::QuotaStatus& quota = inputs.status.quota;
   report.db_bytes = to_metric(quota.used_bytes());
   report.is_quota_strict = quota.is_strict;
@@ -157,7 +158,7 @@ void add_quota(const HealthReporter::Inputs& inputs, diagnosis::MemberReport& re
   }
 }
 
-diagnosis::InjectedFault to_reported_fault(const peers::LinkFault& fault) {
+health::InjectedFault to_reported_fault(const peers::LinkFault& fault) {
   return {.peer = fault.peer.text,
           .is_outgoing = fault.direction != peers::LinkDirection::in,
           .is_incoming = fault.direction != peers::LinkDirection::out,
@@ -192,9 +193,7 @@ void append_unsequenced_stat(const event::Event& event,
   out += '\n';
 }
 
-void add_integrity(const IntegrityStatus& status,
-                   WallInstant now,
-                   diagnosis::MemberReport& report) {
+void add_integrity(const IntegrityStatus& status, WallInstant now, health::MemberReport& report) {
   const auto age_of = [&](WallInstant time) {
     return time == WallInstant{} ? std::nullopt
                                  : std::optional(std::max(now - time, Duration{}).count());
@@ -207,11 +206,11 @@ void add_integrity(const IntegrityStatus& status,
   report.names.incident = status.incident.description;
   report.exposure = status.incident.exposure;
   report.repairs = to_metric(status.repairs);
-  diagnosis::NameSet opponents;
+  std::set<std::string> opponents;
   for (const NodeId& voter : status.disputed_with) {
     opponents.insert(voter.text);
   }
-  report.disputed_with = opponents.empty() ? "" : diagnosis::list_text(opponents);
+  report.disputed_with = list_text(opponents);
 }
 
 }  // namespace
@@ -225,7 +224,7 @@ void HealthReporter::on_log_write_finished(Duration elapsed, Instant now) {
 
 void HealthReporter::on_pause(Duration length, Instant now) {
   running_since_ = now;
-  if (length.count() >= diagnosis::threshold::pause_us) {
+  if (length.count() >= health::threshold::pause_us) {
     pause_ = length;
     pause_ended_at_ = now;
   }
@@ -240,14 +239,14 @@ void HealthReporter::on_message(const raft::Message& message) {
   }
 }
 
-diagnosis::MemberReport HealthReporter::report(const Inputs& inputs) {
+health::MemberReport HealthReporter::report(const Inputs& inputs) {
   const kv::StatusResponse& status = inputs.status;
   const Instant now = inputs.now.mono;
-  diagnosis::MemberReport result{.id = status.id.text,
-                                 .cluster = status.cluster.text,
-                                 .address = status.http_address,
-                                 .leases = to_metric(status.leases),
-                                 .empty_leases = to_metric(status.empty_leases)};
+  health::MemberReport result{.id = status.id.text,
+                              .cluster = status.cluster.text,
+                              .address = status.http_address,
+                              .leases = to_metric(status.leases),
+                              .empty_leases = to_metric(status.empty_leases)};
   if (std::exchange(is_disk_full_, status.disk_space == DiskSpace::none) && !is_disk_full_) {
     writing_since_.reset();
   }
@@ -262,7 +261,7 @@ diagnosis::MemberReport HealthReporter::report(const Inputs& inputs) {
   return result;
 }
 
-void HealthReporter::update_state(const Inputs& inputs, diagnosis::MemberReport& report) {
+void HealthReporter::update_state(const Inputs& inputs, health::MemberReport& report) {
   const kv::StatusResponse& status = inputs.status;
   const Instant now = inputs.now.mono;
   report.disk_full = is_disk_full_ || status.disk_space != DiskSpace::enough;
@@ -277,7 +276,7 @@ void HealthReporter::update_state(const Inputs& inputs, diagnosis::MemberReport&
   report.running_us = (now - running_since_).count();
   report.elections = count_elections(status, now);
   if (const Duration age = now - pause_ended_at_;
-      pause_ > Duration::zero() && age.count() < diagnosis::pause_window_us) {
+      pause_ > Duration::zero() && age.count() < health::pause_window_us) {
     report.pause_us = pause_.count();
     report.pause_age_us = age.count();
   }
@@ -304,7 +303,7 @@ void HealthReporter::update_state(const Inputs& inputs, diagnosis::MemberReport&
   add_peers(inputs, report);
 }
 
-void HealthReporter::add_faults(const Inputs& inputs, diagnosis::MemberReport& report) {
+void HealthReporter::add_faults(const Inputs& inputs, health::MemberReport& report) {
   const Instant now = inputs.now.mono;
   auto earlier = std::exchange(faults_, {});
   report.faults.clear();
@@ -321,7 +320,7 @@ void HealthReporter::add_faults(const Inputs& inputs, diagnosis::MemberReport& r
   }
 }
 
-void HealthReporter::add_unstarted(const Inputs& inputs, diagnosis::MemberReport& report) {
+void HealthReporter::add_unstarted(const Inputs& inputs, health::MemberReport& report) {
   const Instant now = inputs.now.mono;
   std::erase_if(unstarted_since_,
                 [&](const auto& entry) { return !inputs.members.unstarted.contains(entry.first); });
@@ -338,9 +337,9 @@ void HealthReporter::add_unstarted(const Inputs& inputs, diagnosis::MemberReport
 
 // Growth is steady if it holds between all samples that are one step apart. A member that catches
 // up shows no trend.
-void HealthReporter::add_limits(const Inputs& inputs, diagnosis::MemberReport& report) {
+void HealthReporter::add_limits(const Inputs& inputs, health::MemberReport& report) {
   constexpr std::size_t step = 10;
-  std::vector<diagnosis::LimitUse> uses = inputs.limits;
+  std::vector<health::LimitUse> uses = inputs.limits;
   uses.push_back({.name = "quota",
                   .is_bytes = true,
                   .used = report.live_bytes + report.history_bytes,
@@ -350,11 +349,11 @@ void HealthReporter::add_limits(const Inputs& inputs, diagnosis::MemberReport& r
                   .consumer = report.names.largest_prefix});
   const bool has_trend = samples_.size() > 3 * step && sample(3 * step).leases;
   for (std::size_t i = 0; i < uses.size(); ++i) {
-    diagnosis::LimitUse& use = uses[i];
+    health::LimitUse& use = uses[i];
     samples_.front().limits_used.push_back(use.used);
     const auto used = [&](std::size_t age) { return sample(age).limits_used[i]; };
     for (std::size_t age = 0; age < std::min(step, samples_.size()); ++age) {
-      use.full_seconds += 100 * used(age) >= diagnosis::nearly_full_percent * use.limit ? 1 : 0;
+      use.full_seconds += 100 * used(age) >= health::nearly_full_percent * use.limit ? 1 : 0;
     }
     std::int64_t growth = use.used;
     for (std::size_t age = 0; age <= 2 * step; ++age) {
@@ -364,13 +363,13 @@ void HealthReporter::add_limits(const Inputs& inputs, diagnosis::MemberReport& r
     if (use.name == "leases") {
       use.consumer = report.names.lease_client;
     }
-    if (use.limit > 0 && (use.full_seconds > 0 || diagnosis::is_running_out(use))) {
+    if (use.limit > 0 && (use.full_seconds > 0 || health::is_running_out(use))) {
       report.limits.push_back(std::move(use));
     }
   }
 }
 
-void HealthReporter::add_trends(const Inputs& inputs, diagnosis::MemberReport& report) {
+void HealthReporter::add_trends(const Inputs& inputs, health::MemberReport& report) {
   constexpr std::size_t samples_max = 61;
   constexpr std::size_t fill_step = 5;  // The rate must hold in each of three such steps.
   const kv::StatusResponse& status = inputs.status;
@@ -390,10 +389,9 @@ void HealthReporter::add_trends(const Inputs& inputs, diagnosis::MemberReport& r
     return 100 * (sample(to).starved_time - sample(from).starved_time) /
            std::max(sample(to).time - sample(from).time, Duration(1));
   };
-  report.starved_percent = starved_percent(diagnosis::starvation_window_seconds, 0);
-  for (std::size_t age = 0; age < diagnosis::starvation_window_seconds; ++age) {
-    report.starved_seconds +=
-        starved_percent(age + 1, age) >= diagnosis::starved_percent_min ? 1 : 0;
+  report.starved_percent = starved_percent(health::starvation_window_seconds, 0);
+  for (std::size_t age = 0; age < health::starvation_window_seconds; ++age) {
+    report.starved_seconds += starved_percent(age + 1, age) >= health::starved_percent_min ? 1 : 0;
   }
   for (std::size_t age = 0; age < samples_.size() && sample(age).leases; ++age) {
     report.lease_growth = report.leases - to_metric(*sample(age).leases);
@@ -411,16 +409,16 @@ void HealthReporter::add_trends(const Inputs& inputs, diagnosis::MemberReport& r
   report.disk_fill_bytes_per_second = std::max<std::int64_t>(rate, 0);
 }
 
-void HealthReporter::add_latencies(const Inputs& inputs, diagnosis::MemberReport& report) {
+void HealthReporter::add_latencies(const Inputs& inputs, health::MemberReport& report) {
   const LatencyCounts writes = advance_window(earlier_writes_, writes_);
   report.fsyncs = writes.count();
   report.fsync_p50_us = writes.percentile_us(50);
   report.fsync_p99_us = writes.percentile_us(99);
-  report.fsync_slow_us = writes.sum_from_us(diagnosis::slow_fsync_us);
+  report.fsync_slow_us = writes.sum_from_us(health::slow_fsync_us);
   if (writing_since_) {
     report.fsync_pending_us = (inputs.now.mono - std::max(*writing_since_, running_since_)).count();
   }
-  if (report.fsync_pending_us >= diagnosis::slow_fsync_us) {
+  if (report.fsync_pending_us >= health::slow_fsync_us) {
     report.fsync_p99_us = std::max(report.fsync_p99_us.value_or(0), report.fsync_pending_us);
   }
   const std::chrono::duration<double> interval = inputs.now.mono - reported_at_;
@@ -429,7 +427,7 @@ void HealthReporter::add_latencies(const Inputs& inputs, diagnosis::MemberReport
   report.request_p99_us = advance_window(earlier_requests_, inputs.requests).percentile_us(99);
 }
 
-void HealthReporter::add_peers(const Inputs& inputs, diagnosis::MemberReport& report) {
+void HealthReporter::add_peers(const Inputs& inputs, health::MemberReport& report) {
   const Instant now = inputs.now.mono;
   std::vector<std::int64_t> round_trips;
   std::vector<std::int64_t> clock_offsets = {0};
@@ -450,18 +448,17 @@ void HealthReporter::add_peers(const Inputs& inputs, diagnosis::MemberReport& re
       continue;
     }
     const bool cannot_connect = !link.error.empty();
-    diagnosis::PeerMetrics peer{
-        .id = member.id.text,
-        .silent_us = std::max(now - link.last_contact, Duration(0)).count(),
-        .shut_down = link.shut_down,
-        .rejected = link.rejected,
-        .error = link.error,
-        .error_us = cannot_connect ? (now - link.failing_since).count() : 0,
-        .lost = (cannot_connect && link.last_contact <= link.failing_since) ||
-                (expects_responses && !member.reachable),
-        .is_learner = member.member.role == MemberRole::learner,
-        .address = member.member.http_address};
-    const auto& earlier = sample(diagnosis::loss_window_seconds).losses;
+    health::PeerMetrics peer{.id = member.id.text,
+                             .silent_us = std::max(now - link.last_contact, Duration(0)).count(),
+                             .shut_down = link.shut_down,
+                             .rejected = link.rejected,
+                             .error = link.error,
+                             .error_us = cannot_connect ? (now - link.failing_since).count() : 0,
+                             .lost = (cannot_connect && link.last_contact <= link.failing_since) ||
+                                     (expects_responses && !member.reachable),
+                             .is_learner = member.member.role == MemberRole::learner,
+                             .address = member.member.http_address};
+    const auto& earlier = sample(health::loss_window_seconds).losses;
     const peers::LinkLosses before =
         earlier.contains(member.id) ? earlier.at(member.id) : peers::LinkLosses{};
     peer.lossy_seconds = link.losses.lossy_intervals - before.lossy_intervals;
@@ -480,7 +477,7 @@ void HealthReporter::add_peers(const Inputs& inputs, diagnosis::MemberReport& re
     report.peers.push_back(std::move(peer));
   }
   std::erase_if(backlogs_, [&](const auto& backlog) {
-    const diagnosis::PeerMetrics* peer = report.find_peer(backlog.first);
+    const health::PeerMetrics* peer = report.find_peer(backlog.first);
     return peer == nullptr || inputs.status.role != RaftRole::leader || !peer->rtt_us;
   });
   report.rtt_us = lower_median(round_trips);
@@ -502,7 +499,7 @@ Duration HealthReporter::shortest_round_trip(const NodeId& peer, Duration latest
 
 void HealthReporter::add_lag(const Inputs& inputs,
                              const kv::MemberStatus& member,
-                             diagnosis::PeerMetrics& peer) {
+                             health::PeerMetrics& peer) {
   const Index match = member.match_index;
   const Index commit = inputs.status.commit_index;
   Backlog& backlog = backlogs_[peer.id];
@@ -526,19 +523,18 @@ std::int64_t HealthReporter::count_elections(const kv::StatusResponse& status, I
     leader_term_ = status.term;
     leader_since_ = now;
   }
-  while (!elections_.empty() &&
-         (now - elections_.front()).count() > diagnosis::election_window_us) {
+  while (!elections_.empty() && (now - elections_.front()).count() > health::election_window_us) {
     elections_.pop_front();
   }
   return static_cast<std::int64_t>(elections_.size());
 }
 
-void PublishedReport::set(diagnosis::MemberReport report, bool is_open) {
+void PublishedReport::set(health::MemberReport report, bool is_open) {
   const std::scoped_lock lock(mutex_);
   is_open_ = is_open;
-  with_names_ = diagnosis::encode_report(report);
+  with_names_ = health::encode_report(report);
   report.withhold_names();
-  without_names_ = diagnosis::encode_report(report);
+  without_names_ = health::encode_report(report);
 }
 
 std::string PublishedReport::get(bool with_names) const {

@@ -8,7 +8,7 @@
 #include "core/raft/message.hpp"
 #include "core/types.hpp"
 #include "net/activity.hpp"
-#include "net/diagnosis/member_report.hpp"
+#include "net/health/member_report.hpp"
 #include "net/peers/link_faults.hpp"
 #include "net/peers/stats.hpp"
 
@@ -24,7 +24,7 @@
 #include <utility>
 #include <vector>
 
-// Produces the node's health report (net/diagnosis/member_report.hpp). The node only measures;
+// Produces the node's health report (net/health/member_report.hpp). The node only measures;
 // vizor and `graftd client status` derive the findings.
 
 namespace graftd::node {
@@ -43,7 +43,7 @@ class HealthReporter {
     std::optional<std::uint64_t> disk_free_bytes{};
     net::Activity::Outliers outliers{};
     std::optional<LargestPrefix::Result> largest_prefix{};
-    std::vector<diagnosis::LimitUse> limits{};  // The same limits each time.
+    std::vector<health::LimitUse> limits{};  // The same limits each time.
     std::vector<logging::RecurringWarnings::Warning> warnings{};
     std::vector<peers::ActiveLinkFault> faults{};
   };
@@ -65,11 +65,11 @@ class HealthReporter {
 
   // Returns the report without the version, the settings, the restarts and the certificate dates.
   // Call it once per second.
-  diagnosis::MemberReport report(const Inputs& inputs);
+  health::MemberReport report(const Inputs& inputs);
 
   // Brings the role, the peers and the alarms in an earlier report() up to date. Of `inputs`, it
   // uses only the time, the status, the members, the links, the largest prefix and the faults.
-  void update_state(const Inputs& inputs, diagnosis::MemberReport& report);
+  void update_state(const Inputs& inputs, health::MemberReport& report);
 
  private:
   // The times at which the leader had committed indexes that a follower still lacks, oldest first.
@@ -91,13 +91,13 @@ class HealthReporter {
     return samples_[std::min(age, samples_.size() - 1)];
   }
 
-  void add_trends(const Inputs& inputs, diagnosis::MemberReport& report);
-  void add_limits(const Inputs& inputs, diagnosis::MemberReport& report);
-  void add_unstarted(const Inputs& inputs, diagnosis::MemberReport& report);
-  void add_faults(const Inputs& inputs, diagnosis::MemberReport& report);
-  void add_latencies(const Inputs& inputs, diagnosis::MemberReport& report);
-  void add_peers(const Inputs& inputs, diagnosis::MemberReport& report);
-  void add_lag(const Inputs& inputs, const kv::MemberStatus& member, diagnosis::PeerMetrics& peer);
+  void add_trends(const Inputs& inputs, health::MemberReport& report);
+  void add_limits(const Inputs& inputs, health::MemberReport& report);
+  void add_unstarted(const Inputs& inputs, health::MemberReport& report);
+  void add_faults(const Inputs& inputs, health::MemberReport& report);
+  void add_latencies(const Inputs& inputs, health::MemberReport& report);
+  void add_peers(const Inputs& inputs, health::MemberReport& report);
+  void add_lag(const Inputs& inputs, const kv::MemberStatus& member, health::PeerMetrics& peer);
   Duration shortest_round_trip(const NodeId& peer, Duration latest) const;
   std::int64_t count_elections(const kv::StatusResponse& status, Instant now);
 
@@ -116,7 +116,7 @@ class HealthReporter {
   Instant leader_since_;
   std::optional<Instant> leaderless_since_;
   // The faults of the latest report, each with the time at which it was last active.
-  std::vector<std::pair<diagnosis::InjectedFault, Instant>> faults_;
+  std::vector<std::pair<health::InjectedFault, Instant>> faults_;
   Index applied_index_;
   std::optional<Instant> stalled_since_;
   std::map<std::uint64_t, Instant> unstarted_since_;
@@ -132,7 +132,7 @@ class PublishedReport {
  public:
   // Publishes `report`. Events have its names only if `is_open`, which means that the node requires
   // no credentials, because vizor's viewers need not be administrators.
-  void set(diagnosis::MemberReport report, bool is_open);
+  void set(health::MemberReport report, bool is_open);
 
   // Returns the report with or without its names, or an empty string before the first set().
   std::string get(bool with_names) const;

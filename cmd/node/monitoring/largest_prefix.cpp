@@ -1,7 +1,7 @@
 #include "cmd/node/monitoring/largest_prefix.hpp"
 
 #include "cmd/cli/logging/log.hpp"
-#include "net/diagnosis/rules.hpp"
+#include "net/health/thresholds.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -21,7 +21,7 @@ constexpr std::ptrdiff_t prefix_depth_max = 4;
 }  // namespace
 
 void LargestPrefix::on_tick(Instant now, bool is_filling_fast) {
-  constexpr auto warning_percent = static_cast<std::uint64_t>(diagnosis::nearly_full_percent);
+  constexpr auto warning_percent = static_cast<std::uint64_t>(health::nearly_full_percent);
   const kv::QuotaStatus& quota = replica_.store().quota().status();
   Fullness fullness = Fullness::has_room;
   if (quota.alarms.has(kv::AlarmType::no_space)) {

@@ -197,7 +197,7 @@ void add_client_budget(metrics::TextWriter& out, const net::ClientBudget& budget
 
 // docs/operations/monitoring.md describes each queue and what happens when it is full.
 void add_queues(metrics::TextWriter& out, const MetricsInput& input) {
-  using diagnosis::LimitUse;
+  using health::LimitUse;
   const auto add = [&](bool is_bytes, std::int64_t LimitUse::* value) {
     for (const LimitUse& use : input.limits) {
       if (use.is_bytes == is_bytes) {

@@ -3,8 +3,8 @@
 #include "cmd/node/monitoring/request_stats.hpp"
 #include "cmd/node/options/options.hpp"
 #include "core/kv/request.hpp"
-#include "net/diagnosis/member_report.hpp"
 #include "net/grpc/call_stats.hpp"
+#include "net/health/member_report.hpp"
 #include "net/histogram.hpp"
 #include "net/http/threads.hpp"
 #include "net/metrics/text.hpp"
@@ -36,7 +36,7 @@ struct MetricsInput {
   const RequestStats& requests;
   const net::Histogram& log_write_latencies;
   sinks::Stats events;
-  std::vector<diagnosis::LimitUse> limits;
+  std::vector<health::LimitUse> limits;
   // The size of raft.db and raft2.db, including their WALs.
   std::uint64_t log_file_bytes = 0;
   std::uint64_t state_file_bytes = 0;  // The size of state.db.

@@ -1,6 +1,6 @@
 #include "cmd/node/monitoring/netem.hpp"
 
-#include "net/diagnosis/links.hpp"
+#include "net/health/links.hpp"
 #include "store/data_directory.hpp"
 
 #include <algorithm>
@@ -94,8 +94,8 @@ std::optional<NetemDelay> find_netem_delay() {
 
 }  // namespace
 
-void NetemObserver::add_to(diagnosis::MemberReport& report, Instant now) {
-  if (diagnosis::is_cut_off(report)) {
+void NetemObserver::add_to(health::MemberReport& report, Instant now) {
+  if (health::is_cut_off(report)) {
     if (std::optional<NetemDelay> found = find_netem_delay()) {
       latest_ = std::move(found);
       seen_at_ = now;

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/types.hpp"
-#include "net/diagnosis/member_report.hpp"
+#include "net/health/member_report.hpp"
 
 #include <optional>
 #include <string>
@@ -20,7 +20,7 @@ struct NetemDelay {
 class NetemObserver {
  public:
   // Sets the netem fields of `report`. Asks the kernel only while no peer answers probes.
-  void add_to(diagnosis::MemberReport& report, Instant now);
+  void add_to(health::MemberReport& report, Instant now);
 
  private:
   std::optional<NetemDelay> latest_;

@@ -117,10 +117,10 @@ void record_exit(std::string_view how) {
   std::ignore = write(runs_file.exchange(-1), how.data(), how.size());
 }
 
-void report_restarts(diagnosis::MemberReport& report) {
+void report_restarts(health::MemberReport& report) {
   std::int64_t age_us = *report.uptime_us;  // Of the start of run `i`.
   std::int64_t gap_us = 0;
-  for (std::size_t i = recorded_runs.size(); i-- > 1 && age_us < diagnosis::restart_window_us;) {
+  for (std::size_t i = recorded_runs.size(); i-- > 1 && age_us < health::restart_window_us;) {
     const Run& previous = recorded_runs[i - 1];
     if (++report.restarts == 1) {
       report.last_exit = previous.exit;

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "net/diagnosis/member_report.hpp"
+#include "net/health/member_report.hpp"
 
 #include <string>
 #include <string_view>
@@ -27,6 +27,6 @@ inline constexpr std::string_view clean_exit = "shut down";
 void record_exit(std::string_view how);
 
 // Fills in the restarts and exits of `report`, whose `uptime_us` must be set. Main thread only.
-void report_restarts(diagnosis::MemberReport& report);
+void report_restarts(health::MemberReport& report);
 
 }  // namespace graftd::node

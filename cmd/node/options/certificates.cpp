@@ -248,7 +248,7 @@ void load_certificates(Options& options) {
   }
 }
 
-void report_certificate_expiry(const Options& options, diagnosis::MemberReport& report) {
+void report_certificate_expiry(const Options& options, health::MemberReport& report) {
   for (const tls::Certificates* port :
        {options.certificates.get(), options.peer_certificates.get()}) {
     if (port != nullptr) {

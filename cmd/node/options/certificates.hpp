@@ -1,7 +1,7 @@
 #pragma once
 
 #include "cmd/node/options/options.hpp"
-#include "net/diagnosis/member_report.hpp"
+#include "net/health/member_report.hpp"
 
 #include <cstdint>
 #include <string>
@@ -50,6 +50,6 @@ void load_certificates(Options& options);
 
 // Adds to `report` when the first certificate and the first CA of the two ports expire. Never
 // blocks.
-void report_certificate_expiry(const Options& options, diagnosis::MemberReport& report);
+void report_certificate_expiry(const Options& options, health::MemberReport& report);
 
 }  // namespace graftd::node

@@ -11,7 +11,7 @@ namespace graftd::node {
 namespace {
 
 struct ReportingNode {
-  diagnosis::MemberReport tick() {
+  health::MemberReport tick() {
     now += std::chrono::seconds(1);
     return reporter.report({.now = {now, {}},
                             .status = status,
@@ -28,7 +28,7 @@ struct ReportingNode {
   kv::MembersResponse members;
   std::map<NodeId, peers::LinkHealth> links;
   LatencyCounts requests;
-  std::vector<diagnosis::LimitUse> limits;
+  std::vector<health::LimitUse> limits;
   logging::RecurringWarnings warnings;
 };
 

@@ -27,7 +27,7 @@ class ObservedCluster {
       : cluster_(plan), rng_(plan.seed), members_(cluster_.nodes.size()) {}
 
   // Returns how often each verdict occurred.
-  std::map<diagnosis::Writes, int> run() {
+  std::map<viz::diagnosis::Writes, int> run() {
     Administrator administrator(cluster_);
     Nemesis nemesis(cluster_, administrator);
     LinkMonitor links(cluster_);
@@ -59,7 +59,7 @@ class ObservedCluster {
         compare(log_.timeline(observer_us()));
       }
     }
-    CHECK(log_.timeline(observer_us()).now.writes == diagnosis::Writes::available);
+    CHECK(log_.timeline(observer_us()).now.writes == viz::diagnosis::Writes::available);
     return verdicts_;
   }
 
@@ -200,20 +200,21 @@ class ObservedCluster {
          to_text(health.title.back()),
          " ",
          to_text(health.details));
-    ++verdicts_[health.writes.value_or(diagnosis::Writes::unknown)];
+    ++verdicts_[health.writes.value_or(viz::diagnosis::Writes::unknown)];
     // A report describes the present for 3 s.
-    if (health.writes == diagnosis::Writes::unavailable) {
+    if (health.writes == viz::diagnosis::Writes::unavailable) {
       REQUIRE(longest_gap(now() - seconds(4)) > milliseconds(300));
     }
-    if (health.writes == diagnosis::Writes::available) {
+    if (health.writes == viz::diagnosis::Writes::available) {
       REQUIRE(now() - *writes_.rbegin() < seconds(15));
     }
-    for (std::size_t i = 0; i < cluster_.plan.voters && health.level == diagnosis::Level::ok; ++i) {
+    for (std::size_t i = 0; i < cluster_.plan.voters && health.level == viz::diagnosis::Level::ok;
+         ++i) {
       REQUIRE(now() - std::min(members_[i].last_write, members_[i].last_read) < seconds(15));
     }
-    for (const diagnosis::Finding& finding : timeline.findings) {
-      if (finding.ongoing && finding.cause == diagnosis::CauseCode::quorum_lost) {
-        REQUIRE(health.level == diagnosis::Level::bad);
+    for (const viz::diagnosis::Finding& finding : timeline.findings) {
+      if (finding.ongoing && finding.cause == viz::diagnosis::CauseCode::quorum_lost) {
+        REQUIRE(health.level == viz::diagnosis::Level::bad);
       }
     }
     for (const viz::timeline::Incident& incident : timeline.incidents) {
@@ -235,14 +236,14 @@ class ObservedCluster {
   viz::eventlog::EventLog log_;
   std::set<Duration> prompt_writes_;  // When those that waited for no election were sent.
   std::set<Duration> writes_{Duration{}};
-  std::map<diagnosis::Writes, int> verdicts_;
+  std::map<viz::diagnosis::Writes, int> verdicts_;
 };
 
 }  // namespace
 
 TEST_CASE("the verdict and the timeline agree with what clients experience") {
   const char* count = std::getenv("GRAFTD_SEEDS");  // NOLINT(concurrency-mt-unsafe)
-  std::map<diagnosis::Writes, int> verdicts;
+  std::map<viz::diagnosis::Writes, int> verdicts;
   for (std::uint64_t seed = 1; seed <= std::stoull(count != nullptr ? count : "30"); ++seed) {
     CAPTURE(seed);
     Plan plan = random_timeline_plan(seed, seconds(120)).plan;
@@ -254,8 +255,8 @@ TEST_CASE("the verdict and the timeline agree with what clients experience") {
       verdicts[writes] += samples;
     }
   }
-  CHECK(verdicts[diagnosis::Writes::unavailable] > 0);
-  CHECK(verdicts[diagnosis::Writes::available] > verdicts[diagnosis::Writes::unknown]);
+  CHECK(verdicts[viz::diagnosis::Writes::unavailable] > 0);
+  CHECK(verdicts[viz::diagnosis::Writes::available] > verdicts[viz::diagnosis::Writes::unknown]);
 }
 
 }  // namespace graftd::sim

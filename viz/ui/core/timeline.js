@@ -46,7 +46,7 @@
  * @property {MemberState[]} states
  */
 /**
- * @typedef {object} Finding A problem of one or more members (net/diagnosis/finding.hpp).
+ * @typedef {object} Finding A problem of one or more members (viz/diagnosis/finding.hpp).
  * @property {string} cause
  * @property {string} severity "info", "warning" or "critical".
  * @property {string[]} members

@@ -1,9 +1,10 @@
-#include "net/diagnosis/rules.hpp"
+#include "viz/diagnosis/rules.hpp"
 
+#include "core/list_text.hpp"
 #include "core/server_state.hpp"
 #include "core/time_format.hpp"
-#include "net/diagnosis/links.hpp"
-#include "net/diagnosis/text.hpp"
+#include "net/health/links.hpp"
+#include "viz/diagnosis/text.hpp"
 
 #include <fmt/core.h>
 
@@ -19,7 +20,7 @@
 #include <string>
 #include <utility>
 
-namespace graftd::diagnosis {
+namespace graftd::viz::diagnosis {
 namespace {
 
 // Returns a text such as "The client 10.0.0.7", also if the name was withheld.
@@ -27,7 +28,7 @@ std::string client_text(const std::string& name) {
   return name.empty() ? "A client, whose name only administrators see," : "The client " + name;
 }
 
-std::string describe_failure(const ClientFailure& failure, const std::string& member) {
+std::string describe_failure(const health::ClientFailure& failure, const std::string& member) {
   std::string text = fmt::format(
       "{} keeps failing on {} with the code {}{}.",
       client_text(failure.client),
@@ -81,7 +82,7 @@ std::string quota_advice(const MemberReport& report) {
 
 // Returns for how long both members were running while `receiver` received nothing from `sender`.
 std::int64_t silence_while_running_us(const MemberReport& receiver, const MemberReport& sender) {
-  const PeerMetrics* peer = receiver.find_peer(sender.id);
+  const health::PeerMetrics* peer = receiver.find_peer(sender.id);
   if (peer == nullptr) {
     return 0;
   }
@@ -152,7 +153,7 @@ constexpr const char* partition_consequence =
     "reads.";
 
 // Returns a text such as "the vote messages from a to its peers".
-std::string describe_messages(const InjectedFault& fault, const std::string& member) {
+std::string describe_messages(const health::InjectedFault& fault, const std::string& member) {
   const std::string messages =
       fault.rpc.empty() ? "the messages" : "the " + fault.rpc + " messages";
   const std::string peer = fault.peer == "*" ? "its peers" : fault.peer;
@@ -181,7 +182,7 @@ Finding make_slow_link(std::int64_t round_trip_us, std::int64_t election_timeout
 }
 
 bool has_injected_partition(const MemberReport& report) {
-  return std::ranges::any_of(report.faults, [](const InjectedFault& fault) {
+  return std::ranges::any_of(report.faults, [](const health::InjectedFault& fault) {
     return !fault.has_ended && fault.is_partition();
   });
 }
@@ -236,7 +237,7 @@ std::vector<std::string> dissenters(const MembersByValue& values) {
   return names;
 }
 
-std::string describe_limit(const LimitUse& use, const std::string& member) {
+std::string describe_limit(const health::LimitUse& use, const std::string& member) {
   const auto amount = [&](std::int64_t value) {
     return use.is_bytes ? size_text(value) : std::to_string(value);
   };
@@ -286,7 +287,7 @@ class RuleEvaluation {
       check_dispute(*report);
       check_rollback(*report);
       check_netem(*report);
-      for (const InjectedFault& fault : report->faults) {
+      for (const health::InjectedFault& fault : report->faults) {
         check_injected_fault(*report, fault);
       }
     }
@@ -499,7 +500,7 @@ class RuleEvaluation {
   void check_disk_latency(const MemberReport& report) {
     const std::int64_t slow_us = report.fsync_slow_us + report.fsync_pending_us;
     const bool is_median_slow = report.fsyncs >= threshold::slow_fsync_count &&
-                                report.fsync_p50_us.value_or(0) >= slow_fsync_us;
+                                report.fsync_p50_us.value_or(0) >= health::slow_fsync_us;
     if (report.disk_full || (slow_us < threshold::slow_fsync_total_us && !is_median_slow)) {
       return;
     }
@@ -516,10 +517,10 @@ class RuleEvaluation {
          .explanation =
              fmt::format("{} has a slow disk: {} {}.",
                          report.id,
-                         worst_us < slow_fsync_us ? "recent slow fsyncs took a total of"
+                         worst_us < health::slow_fsync_us ? "recent slow fsyncs took a total of"
                          : worst_us == report.fsync_pending_us ? "an fsync has not finished after"
                                                                : "fsync p99 is",
-                         duration_text(worst_us < slow_fsync_us ? slow_us : worst_us)),
+                         duration_text(worst_us < health::slow_fsync_us ? slow_us : worst_us)),
          .consequence = "Every write waits for an fsync on a majority of the members, so writes "
                         "are slow whenever that majority needs this disk.",
          .advice = "Check the disk with `iostat -x 1` for competing I/O or throttling. Put the "
@@ -576,7 +577,7 @@ class RuleEvaluation {
     add(std::move(finding), magnitude);
   }
 
-  void check_injected_fault(const MemberReport& report, const InjectedFault& fault) {
+  void check_injected_fault(const MemberReport& report, const health::InjectedFault& fault) {
     if (fault.has_ended || fault.is_partition()) {
       return;
     }
@@ -635,8 +636,8 @@ class RuleEvaluation {
   void check_injected_partitions() {
     BrokenLinks links;
     for (const auto& [id, report] : current_) {
-      for (const InjectedFault& fault : report->faults) {
-        for (const PeerMetrics& peer : report->peers) {
+      for (const health::InjectedFault& fault : report->faults) {
+        for (const health::PeerMetrics& peer : report->peers) {
           const bool is_cut = fault.is_partition() && !fault.has_ended && fault.affects(peer.id);
           if (is_cut && fault.is_outgoing) {
             links.emplace(id, peer.id);
@@ -667,7 +668,7 @@ class RuleEvaluation {
     std::int64_t black_holes = 0;
     for (const auto& [from, sender] : current_) {
       for (const auto& [to, receiver] : current_) {
-        const PeerMetrics* peer = sender->find_peer(to);
+        const health::PeerMetrics* peer = sender->find_peer(to);
         if (peer == nullptr) {
           continue;
         }
@@ -725,18 +726,18 @@ class RuleEvaluation {
     for (const auto& [to, receiver] : current_) {
       for (const auto& [from, sender] : current_) {
         const std::int64_t silent_us = silence_while_running_us(*receiver, *sender);
-        const PeerMetrics* forward = sender->find_peer(to);
+        const health::PeerMetrics* forward = sender->find_peer(to);
         if (silent_us < threshold::silence_us || forward == nullptr ||
             has_invalid_certificate(from) || has_invalid_certificate(to) || is_lossy(from, to)) {
           continue;
         }
-        const InjectedEffect injected = injected_effect(*sender, *receiver);
+        const health::InjectedEffect injected = injected_effect(*sender, *receiver);
         if (injected.is_blocked || 2 * injected.delay_us >= silent_us || sender->netem_delay_us ||
             receiver->netem_delay_us) {
           continue;
         }
         longest_us = std::max(longest_us, silent_us);
-        const PeerMetrics* backward = receiver->find_peer(from);
+        const health::PeerMetrics* backward = receiver->find_peer(from);
         if (forward->rejected || backward->rejected) {
           rejected.emplace(from, to);
           rejection = forward->rejected ? forward->error : backward->error;
@@ -800,7 +801,7 @@ class RuleEvaluation {
 
     std::map<std::string, Silence> silences;
     for (const auto& [id, report] : current_) {
-      for (const PeerMetrics& peer : report->peers) {
+      for (const health::PeerMetrics& peer : report->peers) {
         if (!current_.contains(peer.id) &&
             std::min(peer.silent_us, report->running_us) >= threshold::silence_us) {
           Silence& silence = silences[peer.id];
@@ -845,7 +846,7 @@ class RuleEvaluation {
   std::int64_t time_since_heard_us(const std::string& id) const {
     std::int64_t shortest_us = std::numeric_limits<std::int64_t>::max();
     for (const auto& [observer, report] : current_) {
-      if (const PeerMetrics* peer = report->find_peer(id);
+      if (const health::PeerMetrics* peer = report->find_peer(id);
           peer != nullptr && peer->silent_us < report->running_us) {
         shortest_us = std::min(shortest_us, peer->silent_us);
       }
@@ -854,7 +855,7 @@ class RuleEvaluation {
   }
 
   void check_lag(const MemberReport& leader) {
-    for (const PeerMetrics& peer : leader.peers) {
+    for (const health::PeerMetrics& peer : leader.peers) {
       if (peer.lag_us < threshold::lag_us ||
           has_finding(peer.id, CauseCode::slow_link, Severity::critical) ||
           has_finding(peer.id, CauseCode::slow_disk, Severity::warning) ||
@@ -880,7 +881,7 @@ class RuleEvaluation {
   // Returns the lasting round-trip time from `report` to `peer`, or 0 if it says nothing about the
   // network: a probe may have waited for a start, the end of a pause or the CPU.
   std::int64_t network_round_trip_us(const MemberReport& report, const std::string& peer) const {
-    const PeerMetrics* link = report.find_peer(peer);
+    const health::PeerMetrics* link = report.find_peer(peer);
     if (link == nullptr || report.running_us < threshold::silence_us || is_starved(report.id)) {
       return 0;
     }
@@ -938,7 +939,7 @@ class RuleEvaluation {
       }
       NameSet known = {id};
       NameSet connected = {id};
-      for (const PeerMetrics& peer : report->peers) {
+      for (const health::PeerMetrics& peer : report->peers) {
         if (!peer.is_learner) {
           known.insert(peer.id);
         }
@@ -1007,7 +1008,7 @@ class RuleEvaluation {
     if (report.busy_percent < threshold::busy_percent * running_percent / 100) {
       return;
     }
-    const ReportedNames& names = report.names;
+    const health::ReportedNames& names = report.names;
     add({.cause = CauseCode::expensive_client,
          .members = {report.id},
          .explanation = fmt::format("{} keeps {} busy with large requests{}, at {} per second.",
@@ -1026,7 +1027,7 @@ class RuleEvaluation {
     if (report.watch_stall_us < threshold::watch_stall_us) {
       return;
     }
-    const ReportedNames& names = report.names;
+    const health::ReportedNames& names = report.names;
     add({.cause = CauseCode::stalled_watcher,
          .members = {report.id},
          .explanation = fmt::format(
@@ -1111,12 +1112,14 @@ class RuleEvaluation {
   // These findings are only warnings, because an unauthenticated client can cause them.
   void check_failing_clients() {
     // A client that rarely retries has a count of 0.
-    const auto count = [](const ClientFailure& failure) { return failure.count + 1; };
-    for (const auto& [code, same] : group(&MemberReport::failures, &ClientFailure::code, count)) {
-      const ClientFailure* worst = same.worst;
-      const bool has_others = std::ranges::any_of(same.items, [&](const ClientFailure* failure) {
-        return failure->other_clients > 0 || failure->client != worst->client;
-      });
+    const auto count = [](const health::ClientFailure& failure) { return failure.count + 1; };
+    for (const auto& [code, same] :
+         group(&MemberReport::failures, &health::ClientFailure::code, count)) {
+      const health::ClientFailure* worst = same.worst;
+      const bool has_others =
+          std::ranges::any_of(same.items, [&](const health::ClientFailure* failure) {
+            return failure->other_clients > 0 || failure->client != worst->client;
+          });
       add({.cause = CauseCode::failing_client,
            .members = same.members,
            .subject = code,
@@ -1135,7 +1138,7 @@ class RuleEvaluation {
     const std::int64_t used_bytes = report.live_bytes + report.history_bytes;
     const std::int64_t percent = report.quota_bytes > 0 ? used_bytes * 100 / report.quota_bytes : 0;
     const bool has_alarm = !report.alarm.empty();
-    if (!has_alarm && percent < nearly_full_percent) {
+    if (!has_alarm && percent < health::nearly_full_percent) {
       return;
     }
     const std::string& member = report.quota_member.empty() ? report.id : report.quota_member;
@@ -1168,7 +1171,7 @@ class RuleEvaluation {
       finding.members = current_members();
       finding.explanation = "An operator raised the NOSPACE alarm.";
       finding.advice = "Clear the alarm with `etcdctl alarm disarm`.";
-    } else if (report.alarm == "strict" && percent < nearly_full_percent) {
+    } else if (report.alarm == "strict" && percent < health::nearly_full_percent) {
       finding.explanation =
           fmt::format("The NOSPACE alarm is active, although only {} of {} is in use.",
                       size_text(used_bytes),
@@ -1183,7 +1186,7 @@ class RuleEvaluation {
            .members = current_members(),
            .explanation = fmt::format("The cluster had {} unplanned leader elections within {}.",
                                       report.elections,
-                                      duration_text(election_window_us)),
+                                      duration_text(health::election_window_us)),
            .consequence = "Writes and linearizable reads wait during each election.",
            .advice = "Look for crashes, pauses, slow disks and packet loss. On a slow network, "
                      "raise `-election-timeout`.",
@@ -1257,7 +1260,7 @@ class RuleEvaluation {
 
   void check_addresses(const MemberReport& report) {
     MembersByValue addresses = {{report.address, {report.id}}};
-    for (const PeerMetrics& peer : report.peers) {
+    for (const health::PeerMetrics& peer : report.peers) {
       addresses[peer.address].insert(peer.id);
     }
     for (const auto& [address, members] : addresses) {
@@ -1273,7 +1276,7 @@ class RuleEvaluation {
   }
 
   void check_unstarted(const MemberReport& report) {
-    for (const UnstartedPeer& peer : report.unstarted) {
+    for (const health::UnstartedPeer& peer : report.unstarted) {
       if (peer.waiting_us >= threshold::grace_us) {
         add({.cause = CauseCode::member_unstarted,
              .severity = peer.is_learner ? Severity::warning : Severity::critical,
@@ -1308,7 +1311,7 @@ class RuleEvaluation {
                "{} has restarted {} times within {}. Its last process {}.{}",
                report.id,
                report.restarts,
-               duration_text(restart_window_us),
+               duration_text(health::restart_window_us),
                report.last_exit,
                report.earlier_exit.empty() ? "" : " An earlier one " + report.earlier_exit + "."),
            .consequence = "Each restart ends the requests and watches of its clients.",
@@ -1414,10 +1417,13 @@ class RuleEvaluation {
   }
 
   void check_limits() {
-    const auto scarcity = [](const LimitUse& use) { return is_running_out(use) ? use.used : 0; };
-    for (const auto& [what, same] : group(&MemberReport::limits, &LimitUse::what, scarcity)) {
-      const LimitUse& use = *same.worst;
-      if (use.name == "quota" && 100 * use.used >= nearly_full_percent * use.limit) {
+    const auto scarcity = [](const health::LimitUse& use) {
+      return is_running_out(use) ? use.used : 0;
+    };
+    for (const auto& [what, same] :
+         group(&MemberReport::limits, &health::LimitUse::what, scarcity)) {
+      const health::LimitUse& use = *same.worst;
+      if (use.name == "quota" && 100 * use.used >= health::nearly_full_percent * use.limit) {
         continue;  // check_quota() knows the cure.
       }
       add({.cause = CauseCode::saturation,
@@ -1434,10 +1440,12 @@ class RuleEvaluation {
   }
 
   void check_warnings() {
-    const auto duration = [](const RepeatedWarning& warning) { return warning.duration_us; };
+    const auto duration = [](const health::RepeatedWarning& warning) {
+      return warning.duration_us;
+    };
     for (const auto& [message, same] :
-         group(&MemberReport::warnings, &RepeatedWarning::message, duration)) {
-      const RepeatedWarning& warning = *same.worst;
+         group(&MemberReport::warnings, &health::RepeatedWarning::message, duration)) {
+      const health::RepeatedWarning& warning = *same.worst;
       add({.cause = CauseCode::repeated_warning,
            .members = same.members,
            .subject = message,
@@ -1459,7 +1467,7 @@ class RuleEvaluation {
     BrokenLinks links;
     std::string error;
     for (const auto& [id, report] : current_) {
-      for (const PeerMetrics& peer : report->peers) {
+      for (const health::PeerMetrics& peer : report->peers) {
         if (peer.error_us >= threshold::grace_us && !peer.lost &&
             peer.silent_us < threshold::silence_us &&
             !has_finding(id, CauseCode::slow_link, Severity::critical)) {
@@ -1502,15 +1510,8 @@ bool is_election_overdue(const MemberReport& report) {
   return report.leaderless_us >= std::max(threshold::election_us, 3 * report.election_timeout_us);
 }
 
-bool is_running_out(const LimitUse& use) {
-  const std::int64_t minutes =
-      use.is_bytes ? threshold::size_full_in_minutes : threshold::count_full_in_minutes;
-  return use.full_seconds >= threshold::full_seconds ||
-         (use.growth_per_minute > 0 && use.used + minutes * use.growth_per_minute >= use.limit);
-}
-
 std::vector<RuleMatch> apply_rules(const std::vector<MemberReport>& reports, std::int64_t now_us) {
   return RuleEvaluation(reports, now_us).run();
 }
 
-}  // namespace graftd::diagnosis
+}  // namespace graftd::viz::diagnosis

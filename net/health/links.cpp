@@ -1,11 +1,11 @@
-#include "net/diagnosis/links.hpp"
+#include "net/health/links.hpp"
 
-#include "net/diagnosis/rules.hpp"
+#include "net/health/thresholds.hpp"
 
 #include <algorithm>
 #include <utility>
 
-namespace graftd::diagnosis {
+namespace graftd::health {
 namespace {
 
 // After this much silence, at least one probe is missing.
@@ -84,4 +84,4 @@ bool is_link_sound(const MemberReport& a, const MemberReport& b) {
   return measured_us < limit_us && !is_disrupted_by_faults(a, b);
 }
 
-}  // namespace graftd::diagnosis
+}  // namespace graftd::health

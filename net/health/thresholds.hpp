@@ -1,25 +1,13 @@
 #pragma once
 
-#include "net/diagnosis/finding.hpp"
-#include "net/diagnosis/member_report.hpp"
+#include "net/health/member_report.hpp"
 
 #include <cstdint>
-#include <vector>
 
-// The rules that turn the health reports of a running graftd cluster into findings.
-//
-// Four rules start from symptoms, and need not know the cause: clients that keep failing, limits
-// that run out, differences between the intended and the actual cluster, and warnings that recur.
-// The others name the causes that the members can measure.
-//
-// The rules need only the latest report of each member, because each report summarizes the recent
-// past. `graftd client status` therefore reaches the same conclusions from one round of requests as
-// vizor does from the event stream. A fault that a member injects is a finding of its own,
-// which replaces only the symptoms that it is large enough to explain.
+namespace graftd::health {
 
-namespace graftd::diagnosis {
-
-// The thresholds of the rules. docs/operations/troubleshooting.md lists them for operators.
+// The thresholds of the rules in viz/diagnosis. docs/operations/troubleshooting.md lists them for
+// operators.
 namespace threshold {
 
 // A report describes the present for this long.
@@ -76,28 +64,7 @@ inline constexpr std::int64_t count_full_in_minutes = 60;
 
 }  // namespace threshold
 
-// A finding at one moment.
-struct RuleMatch {
-  Finding finding;
-  // The extent of the problem, in a unit that depends on the cause. Larger is worse.
-  std::int64_t magnitude = 0;
-};
-
-// Returns true if `report` is recent enough to describe its member at the observer's time `now_us`.
-bool is_current(const MemberReport& report, std::int64_t now_us);
-
-// Returns true if the member has had no leader for longer than an election takes.
-bool is_election_overdue(const MemberReport& report);
-
-// Returns how long a report describes the present.
-std::int64_t report_lifetime_us(bool is_shipped);
-
 // Returns true if the limit is nearly reached or steadily approached.
 bool is_running_out(const LimitUse& use);
 
-// Applies all rules at the observer's time `now_us` (see MemberReport::observed_us). `reports`
-// has at most one report for each member. Of a report that is not current, only the
-// certificate dates are used. All findings except pauses and exits are ongoing.
-std::vector<RuleMatch> apply_rules(const std::vector<MemberReport>& reports, std::int64_t now_us);
-
-}  // namespace graftd::diagnosis
+}  // namespace graftd::health

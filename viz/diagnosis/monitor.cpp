@@ -1,4 +1,4 @@
-#include "net/diagnosis/monitor.hpp"
+#include "viz/diagnosis/monitor.hpp"
 
 #include "net/json_value.hpp"
 
@@ -11,7 +11,7 @@
 #include <tuple>
 #include <utility>
 
-namespace graftd::diagnosis {
+namespace graftd::viz::diagnosis {
 namespace {
 
 constexpr std::int64_t report_interval_us = 1'000'000;
@@ -76,7 +76,7 @@ void withdraw_latest_episode(Finding& known) {
 }  // namespace
 
 void Monitor::add_recorded(std::string_view line) {
-  if (std::optional<MemberReport> report = report_in_event(line)) {
+  if (std::optional<MemberReport> report = health::report_in_event(line)) {
     const std::int64_t now_us = report->observed_us = report->cluster_time_us();
     add(*std::move(report), now_us);
   }
@@ -120,7 +120,7 @@ std::optional<Verdict> Monitor::verdict(std::int64_t now_us) const {
 void Monitor::record_sample(const MemberReport& report) {
   std::optional<std::int64_t> lag;
   for (const MemberReport& other : reports_) {
-    const PeerMetrics* peer = other.find_peer(report.id);
+    const health::PeerMetrics* peer = other.find_peer(report.id);
     if (peer != nullptr && peer->lag && is_current(other, now_us_)) {
       lag = peer->lag;
     }
@@ -144,7 +144,7 @@ void Monitor::drop_removed_members() {
   for (const MemberReport& report : reports_) {
     if (is_current(report, now_us_)) {
       members.insert(report.id);
-      for (const PeerMetrics& peer : report.peers) {
+      for (const health::PeerMetrics& peer : report.peers) {
         members.insert(peer.id);
       }
     }
@@ -222,10 +222,10 @@ boost::json::object Monitor::members_json(std::optional<std::int64_t> now_us) co
       current[report.id] = report;
     }
     addresses[report.id] = report.address;
-    for (const PeerMetrics& peer : report.peers) {
+    for (const health::PeerMetrics& peer : report.peers) {
       addresses.emplace(peer.id, peer.address);
     }
-    for (const UnstartedPeer& peer : report.unstarted) {
+    for (const health::UnstartedPeer& peer : report.unstarted) {
       addresses.emplace(peer.id, peer.peer_url);
     }
   }
@@ -257,4 +257,4 @@ boost::json::object Monitor::members_json(std::optional<std::int64_t> now_us) co
   return {{"at", at_us}, {"members", std::move(members)}};
 }
 
-}  // namespace graftd::diagnosis
+}  // namespace graftd::viz::diagnosis

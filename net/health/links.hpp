@@ -1,12 +1,12 @@
 #pragma once
 
-#include "net/diagnosis/member_report.hpp"
+#include "net/health/member_report.hpp"
 
 #include <cstdint>
 
 // What the health reports show about the link between two members.
 
-namespace graftd::diagnosis {
+namespace graftd::health {
 
 // The combined effect of injected faults on the messages in one direction.
 struct InjectedEffect {
@@ -33,4 +33,4 @@ bool is_disrupted_by_faults(const MemberReport& a, const MemberReport& b);
 // Returns true if either member could win the other's vote and then replicate to it.
 bool is_link_sound(const MemberReport& a, const MemberReport& b);
 
-}  // namespace graftd::diagnosis
+}  // namespace graftd::health

@@ -19,7 +19,7 @@
 //
 // The module uses no clock, I/O or locking. Times are in microseconds since the Unix epoch.
 
-namespace graftd::diagnosis {
+namespace graftd::viz::diagnosis {
 
 // The cause of a finding or an incident. docs/reference/causes.md describes those in the output.
 enum class CauseCode : std::uint8_t {
@@ -127,4 +127,4 @@ void sort_worst_first(std::vector<Finding>& findings);
 // `since` is the start of the last episode.
 boost::json::object to_json_object(const Finding& finding);
 
-}  // namespace graftd::diagnosis
+}  // namespace graftd::viz::diagnosis

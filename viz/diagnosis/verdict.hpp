@@ -1,7 +1,7 @@
 #pragma once
 
-#include "net/diagnosis/finding.hpp"
-#include "net/diagnosis/member_report.hpp"
+#include "net/health/member_report.hpp"
+#include "viz/diagnosis/finding.hpp"
 
 #include <cstdint>
 #include <map>
@@ -17,7 +17,9 @@
 // out of the quorum. If none of the voters that report can find a leader, the level is `bad`
 // because their writes fail, even while it is unknown whether the other voters accept writes.
 
-namespace graftd::diagnosis {
+namespace graftd::viz::diagnosis {
+
+using health::MemberReport;
 
 enum class Writes : std::uint8_t {
   available,    // The leader of the highest term reports a quorum, and commits.
@@ -69,4 +71,4 @@ std::string_view describe(Standing standing);
 // worst first, or an empty string unless that is an ongoing warning or worse.
 std::string describe_worst(const std::vector<Finding>& findings);
 
-}  // namespace graftd::diagnosis
+}  // namespace graftd::viz::diagnosis

@@ -1,8 +1,8 @@
-#include "net/diagnosis/text.hpp"
+#include "viz/diagnosis/text.hpp"
 
 #include <fmt/core.h>
 
-namespace graftd::diagnosis {
+namespace graftd::viz::diagnosis {
 
 std::string duration_text(std::int64_t us) {
   const double seconds = static_cast<double>(us) / 1e6;
@@ -20,14 +20,4 @@ std::string size_text(std::int64_t bytes) {
                           : fmt::format("{:.1f} GiB", mebibytes / 1024);
 }
 
-std::string list_text(const NameSet& names) {
-  std::string text;
-  std::size_t remaining = names.size();
-  for (const std::string& name : names) {
-    --remaining;
-    text += name + (remaining > 1 ? ", " : remaining == 1 ? " and " : "");
-  }
-  return text;
-}
-
-}  // namespace graftd::diagnosis
+}  // namespace graftd::viz::diagnosis

@@ -6,7 +6,7 @@
 
 // The parts of the sentences in findings and verdicts.
 
-namespace graftd::diagnosis {
+namespace graftd::viz::diagnosis {
 
 using NameSet = std::set<std::string>;
 
@@ -14,7 +14,5 @@ using NameSet = std::set<std::string>;
 std::string duration_text(std::int64_t us);
 // Returns a size in MiB or GiB.
 std::string size_text(std::int64_t bytes);
-// Returns a list such as "a, b and c".
-std::string list_text(const NameSet& names);
 
-}  // namespace graftd::diagnosis
+}  // namespace graftd::viz::diagnosis

@@ -1,4 +1,4 @@
-#include "net/diagnosis/finding.hpp"
+#include "viz/diagnosis/finding.hpp"
 
 #include <boost/json/array.hpp>
 #include <boost/json/value.hpp>
@@ -7,7 +7,7 @@
 #include <array>
 #include <tuple>
 
-namespace graftd::diagnosis {
+namespace graftd::viz::diagnosis {
 
 namespace {
 
@@ -120,4 +120,4 @@ boost::json::object to_json_object(const Finding& finding) {
       {"evidence", finding.evidence}};
 }
 
-}  // namespace graftd::diagnosis
+}  // namespace graftd::viz::diagnosis

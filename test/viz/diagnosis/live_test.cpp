@@ -1,6 +1,6 @@
-#include "net/diagnosis/member_report.hpp"
-#include "net/diagnosis/monitor.hpp"
-#include "net/diagnosis/rules.hpp"
+#include "net/health/member_report.hpp"
+#include "viz/diagnosis/monitor.hpp"
+#include "viz/diagnosis/rules.hpp"
 
 #include <boost/json/parse.hpp>
 #include <doctest/doctest.h>
@@ -11,7 +11,7 @@
 
 // Tests the health reports, the rules and the Monitor.
 
-namespace graftd::diagnosis {
+namespace graftd::viz::diagnosis {
 namespace {
 
 constexpr std::int64_t one_second = 1'000'000;
@@ -97,8 +97,8 @@ TEST_CASE_FIXTURE(ThreeReports, "a report survives encoding, and invalid fields 
   a.warnings = {{"m", 1, "f"}};
   a.unstarted = {{"d", "http://d:1", true, 5}};
   a.peers[0] = {.id = "b", .lag = 0, .rejected = true, .error = "\"no\"\n"};
-  CHECK((parse_report(boost::json::parse(encode_report(a)).as_object()) == a));
-  CHECK_FALSE(report_in_event(R"({"type":"node.stat","node":"a","d":{"running_us":1}})"));
+  CHECK((health::parse_report(boost::json::parse(health::encode_report(a)).as_object()) == a));
+  CHECK_FALSE(health::report_in_event(R"({"type":"node.stat","node":"a","d":{"running_us":1}})"));
   monitor.add_recorded(R"({"term":1,"type":"node.stat","node":"a","d":{"id":"a","time_us":1,)"
                        R"("running_us":"x","peers":[3,{}],)"
                        R"("clock_offset_us":-9223372036854775807}})");
@@ -154,7 +154,7 @@ TEST_CASE_FIXTURE(ThreeReports, "a certificate problem is not blamed on the netw
   c.cert_expires_us = c.time_us;
   CHECK(causes() == "peer-certificate c");
   c.cert_expires_us.reset();
-  for (PeerMetrics& peer : c.peers) {
+  for (health::PeerMetrics& peer : c.peers) {
     peer.rejected = true;
     peer.error = "the certificate is not trusted";
   }
@@ -260,7 +260,7 @@ TEST_CASE_FIXTURE(ThreeReports, "a long round trip replaces the partition that i
   silence_c(4);
   advance(1);
   silence_c(0);
-  for (PeerMetrics* link : {&a.peers[1], &b.peers[1], &c.peers[0], &c.peers[1]}) {
+  for (health::PeerMetrics* link : {&a.peers[1], &b.peers[1], &c.peers[0], &c.peers[1]}) {
     link->rtt_us = 5 * one_second;
   }
   advance(2);
@@ -434,7 +434,7 @@ TEST_CASE_FIXTURE(ThreeReports,
   CHECK(verdict_of({a, b, c}).level == Level::warn);
   CHECK_FALSE(verdict_of({a, b, c}).needs_action);
   a.withhold_names();
-  CHECK(encode_report(a).find("secret") == std::string::npos);
+  CHECK(health::encode_report(a).find("secret") == std::string::npos);
 }
 
 TEST_CASE_FIXTURE(ThreeReports, "a restart loop ends once the process outlives its predecessors") {
@@ -459,7 +459,7 @@ TEST_CASE_FIXTURE(ThreeReports, "the member table has no values from an expired 
 
 TEST_CASE_FIXTURE(ThreeReports, "a member that all others refuse does not declare them down") {
   c.leader = "";
-  for (PeerMetrics& peer : c.peers) {
+  for (health::PeerMetrics& peer : c.peers) {
     peer.error = "Connection refused";
     peer.lost = true;
   }
@@ -484,4 +484,4 @@ TEST_CASE_FIXTURE(ThreeReports, "failing connections are blamed on the member th
   CHECK(causes() == "failing-link c");
 }
 
-}  // namespace graftd::diagnosis
+}  // namespace graftd::viz::diagnosis

@@ -1,8 +1,9 @@
-#include "net/diagnosis/verdict.hpp"
+#include "viz/diagnosis/verdict.hpp"
 
-#include "net/diagnosis/links.hpp"
-#include "net/diagnosis/rules.hpp"
-#include "net/diagnosis/text.hpp"
+#include "core/list_text.hpp"
+#include "net/health/links.hpp"
+#include "viz/diagnosis/rules.hpp"
+#include "viz/diagnosis/text.hpp"
 
 #include <fmt/core.h>
 
@@ -12,7 +13,7 @@
 #include <tuple>
 #include <utility>
 
-namespace graftd::diagnosis {
+namespace graftd::viz::diagnosis {
 namespace {
 
 // A member's last signs of life reach different receivers within this time, because it sends probes
@@ -21,7 +22,7 @@ constexpr std::int64_t last_signs_us = 1'300'000;
 constexpr const char* writes_unavailable = "Writes are unavailable.";
 constexpr const char* writes_rejected = "Writes that add data are rejected.";
 
-bool is_lost(const PeerMetrics& peer, const MemberReport& by) {
+bool is_lost(const health::PeerMetrics& peer, const MemberReport& by) {
   return peer.lost || std::min(peer.silent_us, by.running_us) >= threshold::silence_us;
 }
 
@@ -57,7 +58,7 @@ class Testimony {
       }
     }
     for (const auto& [id, report] : current_) {
-      for (const PeerMetrics& peer : report->peers) {
+      for (const health::PeerMetrics& peer : report->peers) {
         if (has_exited(peer, *report)) {
           down_.insert(peer.id);
         }
@@ -84,7 +85,7 @@ class Testimony {
     std::size_t in_contact = 0;
     std::size_t not_ruled_out = 0;
     for (const std::string& id : voting) {
-      const PeerMetrics* peer = witness_->find_peer(id);
+      const health::PeerMetrics* peer = witness_->find_peer(id);
       in_contact += peer == nullptr || !is_lost(*peer, *witness_) ? 1U : 0U;
       not_ruled_out += denies_leader(id) ? 0U : 1U;
     }
@@ -98,10 +99,10 @@ class Testimony {
                        : rejects                                     ? Writes::rejected
                                                                      : Writes::available;
     }
-    for (const UnstartedPeer& peer : witness_->unstarted) {
+    for (const health::UnstartedPeer& peer : witness_->unstarted) {
       verdict.members[peer.id] = Standing::unstarted;
     }
-    for (const PeerMetrics& peer : witness_->peers) {
+    for (const health::PeerMetrics& peer : witness_->peers) {
       verdict.members[peer.id] = standing_of(peer.id, !verdict.leader.empty());
     }
     for (const auto& [id, report] : current_) {
@@ -118,7 +119,7 @@ class Testimony {
     if (witness_->role != "learner" && !witness_->is_outside) {
       names.insert(witness_->id);
     }
-    for (const PeerMetrics& peer : witness_->peers) {
+    for (const health::PeerMetrics& peer : witness_->peers) {
       if (!peer.is_learner) {
         names.insert(peer.id);
       }
@@ -149,7 +150,7 @@ class Testimony {
 
  private:
   // A firewall refuses connections too, but then the peer shows later signs of life.
-  bool has_exited(const PeerMetrics& peer, const MemberReport& by) const {
+  bool has_exited(const health::PeerMetrics& peer, const MemberReport& by) const {
     if (!is_lost(peer, by) || !peer.error.ends_with("refused")) {
       return false;
     }
@@ -160,7 +161,7 @@ class Testimony {
       if (other.id == peer.id) {
         return later_us > std::min(last_signs_us, other.running_us);
       }
-      const PeerMetrics* link = other.find_peer(peer.id);
+      const health::PeerMetrics* link = other.find_peer(peer.id);
       return link != nullptr && link->rtt_us && later_us - link->silent_us > last_signs_us;
     });
   }
@@ -174,7 +175,7 @@ class Testimony {
   }
 
   Standing standing_of(const std::string& id, bool witness_leads) const {
-    const PeerMetrics* link = witness_->find_peer(id);
+    const health::PeerMetrics* link = witness_->find_peer(id);
     const bool is_out_of_contact = link != nullptr && is_lost(*link, *witness_);
     const MemberReport* report = find(id);
     if (report == nullptr) {
@@ -192,7 +193,8 @@ class Testimony {
     if (report->is_outside || (witness_leads && link == nullptr && report != witness_)) {
       return Standing::outside;
     }
-    if (is_out_of_contact && (report->disk_full || report->fsync_pending_us >= slow_fsync_us)) {
+    if (is_out_of_contact &&
+        (report->disk_full || report->fsync_pending_us >= health::slow_fsync_us)) {
       return Standing::stalled;
     }
     if (witness_leads && (is_out_of_contact || (report->leader == id && report != witness_))) {
@@ -460,4 +462,4 @@ std::string describe_worst(const std::vector<Finding>& findings) {
                      describe_problem(cause));
 }
 
-}  // namespace graftd::diagnosis
+}  // namespace graftd::viz::diagnosis

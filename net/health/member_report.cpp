@@ -1,4 +1,4 @@
-#include "net/diagnosis/member_report.hpp"
+#include "net/health/member_report.hpp"
 
 #include "core/json_writer.hpp"
 #include "net/json_value.hpp"
@@ -10,7 +10,7 @@
 #include <string_view>
 #include <utility>
 
-namespace graftd::diagnosis {
+namespace graftd::health {
 namespace {
 
 constexpr std::size_t report_text_bytes_max = 400;
@@ -348,4 +348,4 @@ std::optional<MemberReport> report_in_status(const boost::json::object& status) 
   return report;
 }
 
-}  // namespace graftd::diagnosis
+}  // namespace graftd::health

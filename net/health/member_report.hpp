@@ -14,7 +14,7 @@
 // role, leader, peers, alarms or injected faults change.
 // member_report.cpp names the JSON fields.
 
-namespace graftd::diagnosis {
+namespace graftd::health {
 
 // The number of seconds that the latency metrics of a report cover.
 inline constexpr std::size_t latency_window_seconds = 5;
@@ -277,4 +277,4 @@ std::optional<MemberReport> parse_report(const boost::json::object& object);
 std::optional<MemberReport> report_in_event(std::string_view line);
 std::optional<MemberReport> report_in_status(const boost::json::object& status);
 
-}  // namespace graftd::diagnosis
+}  // namespace graftd::health

@@ -1,9 +1,9 @@
 #pragma once
 
-#include "net/diagnosis/finding.hpp"
-#include "net/diagnosis/member_report.hpp"
-#include "net/diagnosis/rules.hpp"
-#include "net/diagnosis/verdict.hpp"
+#include "net/health/member_report.hpp"
+#include "viz/diagnosis/finding.hpp"
+#include "viz/diagnosis/rules.hpp"
+#include "viz/diagnosis/verdict.hpp"
 
 #include <boost/json/object.hpp>
 
@@ -17,7 +17,7 @@
 #include <string_view>
 #include <vector>
 
-namespace graftd::diagnosis {
+namespace graftd::viz::diagnosis {
 
 // Follows the health reports of one cluster over time. It applies the rules after each report,
 // merges their matches into findings with a beginning and an end, and keeps each member's recent
@@ -69,4 +69,4 @@ class Monitor {
   std::vector<TrackedFinding> tracked_;
 };
 
-}  // namespace graftd::diagnosis
+}  // namespace graftd::viz::diagnosis
