@@ -4,7 +4,7 @@
 
 #include <string_view>
 
-// The stored form of a password. net/password_hash.hpp computes it.
+// The stored form of a password. net/auth/password_hash.hpp computes it.
 
 namespace graftd {
 

@@ -4,8 +4,9 @@
 Usage: check-includes.py [DIRECTORY]
 
 A layer is one of the top-level directories in LOWER_LAYERS, and a module is a subdirectory of a layer. The files
-directly in a layer are its common files. They may include no module. A module may include the common files of its own
-layer, of core/, and of every layer in which it has a dependency. A test may not include a layer above the one it tests.
+directly in a layer are its common files. They may include no module of their layer. A module may include the common
+files of its own layer, of core/, and of every layer in which it has a dependency. A test may not include a layer above
+the one it tests.
 
 Prints one line per finding. Exits with 1 if there is a finding.
 """
@@ -104,9 +105,9 @@ def dependency_error(dependencies, module, other):
         lower = join_with_and([f"{name}/" for name in LOWER_LAYERS[layer]]) or "the standard library"
         return f"{layer}/ may not include {other_layer}/: it may depend only on {lower}"
     if module == layer:
-        if other == other_layer:
+        if other_layer != layer:
             return None
-        return (f"the files directly in {layer}/ are shared by its modules and may not include a module; "
+        return (f"the files directly in {layer}/ are shared by its modules and may not include one of them; "
                 f"move this file into a module, or move the code that it needs from {other} to {other_layer}/")
     allowed = dependencies[module]
     used_dependencies.add((module, other))

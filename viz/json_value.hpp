@@ -1,6 +1,6 @@
 #pragma once
 
-#include "net/json_value.hpp"
+#include "net/encoding/json_value.hpp"
 
 // vizor is graftd's observability server and log analyzer. It receives the events of graftd nodes
 // and the logs of other Raft systems, checks them against Raft's invariants, and presents them in a

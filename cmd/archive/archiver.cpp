@@ -3,8 +3,8 @@
 #include "cmd/archive/base_job.hpp"
 #include "cmd/cli/flag_values.hpp"
 #include "cmd/cli/logging/log.hpp"
-#include "net/clock.hpp"
 #include "net/etcdclient/watch.hpp"
+#include "net/loop/clock.hpp"
 #include "store/archive/follower.hpp"
 
 #include <fmt/core.h>

@@ -1,6 +1,6 @@
 #include "cmd/archive/base_job.hpp"
 
-#include "net/clock.hpp"
+#include "net/loop/clock.hpp"
 #include "store/archive/follower.hpp"
 #include "store/archive/state.hpp"
 #include "store/etcd/snapshot_file.hpp"

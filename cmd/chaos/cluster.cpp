@@ -1,7 +1,7 @@
 #include "cmd/chaos/cluster.hpp"
 
 #include "cmd/cli/flag_values.hpp"
-#include "net/json_value.hpp"
+#include "net/encoding/json_value.hpp"
 
 #include <fmt/format.h>
 

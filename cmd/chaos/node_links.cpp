@@ -2,7 +2,7 @@
 
 #include "cmd/chaos/event.hpp"
 #include "cmd/cli/credentials.hpp"
-#include "net/json_value.hpp"
+#include "net/encoding/json_value.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/format.h>

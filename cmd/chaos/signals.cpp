@@ -1,8 +1,8 @@
 #include "cmd/chaos/signals.hpp"
 
 #include "cmd/cli/credentials.hpp"
-#include "net/json_value.hpp"
-#include "net/url_userinfo.hpp"
+#include "net/encoding/json_value.hpp"
+#include "net/encoding/url_userinfo.hpp"
 
 #include <boost/json/serialize.hpp>
 #include <fmt/core.h>

@@ -1,8 +1,8 @@
 #include "cmd/cli/credentials.hpp"
 
 #include "cmd/cli/command.hpp"
+#include "net/encoding/url_userinfo.hpp"
 #include "net/tls/certificates.hpp"
-#include "net/url_userinfo.hpp"
 
 #include <fmt/core.h>
 

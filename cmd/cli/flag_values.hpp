@@ -4,7 +4,7 @@
 #include "core/duration.hpp"
 #include "core/host_port.hpp"
 #include "core/types.hpp"
-#include "net/listener.hpp"
+#include "net/sockets/listener.hpp"
 
 #include <fmt/core.h>
 

@@ -1,8 +1,8 @@
 #include "cmd/cli/output.hpp"
 
 #include "core/json_writer.hpp"
-#include "net/base64.hpp"
-#include "net/json_text.hpp"
+#include "net/encoding/base64.hpp"
+#include "net/encoding/json_text.hpp"
 
 #include <boost/json.hpp>
 

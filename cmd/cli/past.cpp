@@ -2,7 +2,7 @@
 
 #include "cmd/cli/flag_values.hpp"
 #include "core/timestamp.hpp"
-#include "net/clock.hpp"
+#include "net/loop/clock.hpp"
 
 #include <fmt/core.h>
 

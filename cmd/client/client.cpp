@@ -7,8 +7,8 @@
 #include "cmd/client/options.hpp"
 #include "cmd/client/subcommands.hpp"
 #include "cmd/subcommands.hpp"
+#include "net/encoding/url_userinfo.hpp"
 #include "net/http/served_by_header.hpp"
-#include "net/url_userinfo.hpp"
 
 #include <fmt/core.h>
 

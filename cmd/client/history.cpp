@@ -4,7 +4,7 @@
 #include "core/json_writer.hpp"
 #include "core/time_format.hpp"
 #include "core/timestamp.hpp"
-#include "net/json_value.hpp"
+#include "net/encoding/json_value.hpp"
 #include "viz/archive/reader.hpp"
 #include "viz/values/text.hpp"
 #include "viz/values/value.hpp"

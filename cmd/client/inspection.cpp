@@ -5,7 +5,7 @@
 #include "cmd/cli/usage_error.hpp"
 #include "cmd/client/subcommands.hpp"
 #include "core/json_writer.hpp"
-#include "net/activity.hpp"
+#include "net/clients/activity.hpp"
 #include "net/http/served_by_header.hpp"
 
 #include <boost/json.hpp>

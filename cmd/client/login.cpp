@@ -2,7 +2,7 @@
 
 #include "cmd/cli/output.hpp"
 #include "cmd/cli/usage_error.hpp"
-#include "net/password_hash.hpp"
+#include "net/auth/password_hash.hpp"
 #include "store/private_file.hpp"
 
 #include <boost/json.hpp>

@@ -2,8 +2,8 @@
 #include "cmd/cli/usage_error.hpp"
 #include "cmd/client/responses.hpp"
 #include "cmd/client/subcommands.hpp"
+#include "net/encoding/json_text.hpp"
 #include "net/http/message.hpp"
-#include "net/json_text.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/core.h>

@@ -5,7 +5,7 @@
 #include "cmd/cli/past.hpp"
 #include "cmd/client/login.hpp"
 #include "cmd/client/subcommands.hpp"
-#include "net/url_userinfo.hpp"
+#include "net/encoding/url_userinfo.hpp"
 
 #include <fmt/core.h>
 

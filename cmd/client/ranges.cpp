@@ -4,7 +4,7 @@
 #include "core/ascii.hpp"
 #include "core/json_writer.hpp"
 #include "core/time_format.hpp"
-#include "net/base64.hpp"
+#include "net/encoding/base64.hpp"
 #include "net/http/message.hpp"
 #include "viz/values/value.hpp"
 

@@ -6,8 +6,8 @@
 #include "cmd/client/subcommands.hpp"
 #include "core/json_writer.hpp"
 #include "core/time_format.hpp"
-#include "net/base64.hpp"
-#include "net/clock.hpp"
+#include "net/encoding/base64.hpp"
+#include "net/loop/clock.hpp"
 #include "viz/archive/reader.hpp"
 
 #include <boost/json.hpp>

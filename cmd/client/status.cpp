@@ -2,10 +2,10 @@
 #include "cmd/cli/output.hpp"
 #include "cmd/client/incident.hpp"
 #include "cmd/client/subcommands.hpp"
-#include "net/clock.hpp"
+#include "net/encoding/json_text.hpp"
 #include "net/health/member_report.hpp"
 #include "net/http/served_by_header.hpp"
-#include "net/json_text.hpp"
+#include "net/loop/clock.hpp"
 #include "viz/diagnosis/finding.hpp"
 #include "viz/diagnosis/verdict.hpp"
 

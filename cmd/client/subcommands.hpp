@@ -2,7 +2,7 @@
 
 #include "cmd/cli/command_spec.hpp"
 #include "cmd/client/responses.hpp"
-#include "net/client_name.hpp"
+#include "net/clients/client_name.hpp"
 
 #include <functional>
 #include <optional>

@@ -5,7 +5,7 @@
 #include "cmd/vizor/lessons/lesson_server.hpp"
 #include "cmd/vizor/ui_commands.hpp"
 #include "cmd/vizor/vizor_log.hpp"
-#include "net/thread.hpp"
+#include "net/loop/thread.hpp"
 
 #include <fmt/core.h>
 

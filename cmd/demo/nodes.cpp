@@ -4,8 +4,8 @@
 #include "cmd/cli/environment.hpp"
 #include "cmd/cli/flag_values.hpp"
 #include "cmd/cli/subprocess.hpp"
+#include "net/encoding/json_value.hpp"
 #include "net/http/client.hpp"
-#include "net/json_value.hpp"
 
 #include <fmt/format.h>
 

@@ -7,7 +7,7 @@
 #include "cmd/etcd/translate.hpp"
 #include "cmd/node/node.hpp"
 #include "cmd/subcommands.hpp"
-#include "net/etcd_version.hpp"
+#include "net/service/etcd_version.hpp"
 
 #include <fmt/core.h>
 

@@ -3,7 +3,7 @@
 #include "cmd/cli/environment.hpp"
 #include "cmd/etcd/flags.hpp"
 #include "core/types.hpp"
-#include "net/listener.hpp"
+#include "net/sockets/listener.hpp"
 
 #include <cstdint>
 #include <map>

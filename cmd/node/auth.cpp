@@ -3,7 +3,7 @@
 #include "cmd/cli/logging/log.hpp"
 #include "core/kv/command.hpp"
 #include "core/replica/trace/auto_trace.hpp"
-#include "net/clock.hpp"
+#include "net/loop/clock.hpp"
 
 #include <fmt/core.h>
 

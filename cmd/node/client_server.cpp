@@ -3,12 +3,13 @@
 #include "cmd/cli/logging/log.hpp"
 #include "cmd/node/monitoring/request_log.hpp"
 #include "core/ensure.hpp"
+#include "net/encoding/json_size.hpp"
+#include "net/encoding/url_userinfo.hpp"
 #include "net/etcd/gateway.hpp"
 #include "net/etcd/grpc_calls.hpp"
 #include "net/etcd/methods.hpp"
 #include "net/grpc/connection.hpp"
 #include "net/http/served_by_header.hpp"
-#include "net/json_size.hpp"
 #include "net/rest/backup.hpp"
 #include "net/rest/chaos.hpp"
 #include "net/rest/inspection.hpp"
@@ -17,7 +18,6 @@
 #include "net/service/credentials.hpp"
 #include "net/service/errors.hpp"
 #include "net/service/lease_pages.hpp"
-#include "net/url_userinfo.hpp"
 #include "store/state/value_files.hpp"
 
 #include <boost/asio/io_context.hpp>

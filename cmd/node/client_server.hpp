@@ -8,7 +8,7 @@
 #include "net/grpc/call_stats.hpp"
 #include "net/http/server.hpp"
 #include "net/http/threads.hpp"
-#include "net/mailbox.hpp"
+#include "net/loop/mailbox.hpp"
 #include "net/rest/probes.hpp"
 #include "net/rest/responses.hpp"
 #include "net/rest/routes.hpp"

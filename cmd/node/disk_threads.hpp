@@ -3,7 +3,7 @@
 #include "core/kv/snapshot.hpp"
 #include "core/replica/effects.hpp"
 #include "core/types.hpp"
-#include "net/worker.hpp"
+#include "net/loop/worker.hpp"
 #include "store/state/state.hpp"
 
 #include <atomic>
@@ -24,9 +24,9 @@ namespace graftd::node {
 // The thread that writes the Raft log to disk. At most one write is outstanding: the caller submits
 // the next one only after the previous `done` callback, so there is no queue to bound.
 //
-// This class does not use Worker (net/worker.hpp), because every commit passes through it and a
-// Worker task would cost a heap allocation per write. Unlike Worker, it also checks the free space
-// while it is idle, and attempts a write that is still pending at shutdown.
+// This class does not use Worker (net/loop/worker.hpp), because every commit passes through it and
+// a Worker task would cost a heap allocation per write. Unlike Worker, it also checks the free
+// space while it is idle, and attempts a write that is still pending at shutdown.
 class LogWriterThread {
  public:
   // Called on the writer thread once a write is durable. `elapsed` includes retries on a full disk.

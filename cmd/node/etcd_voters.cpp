@@ -3,8 +3,8 @@
 #include "cmd/node/cluster/peer_query.hpp"
 #include "cmd/node/options/certificates.hpp"
 #include "core/json_writer.hpp"
+#include "net/encoding/json_text.hpp"
 #include "net/http/client.hpp"
-#include "net/json_text.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/format.h>

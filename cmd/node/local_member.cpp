@@ -2,7 +2,7 @@
 
 #include "cmd/cli/logging/log.hpp"
 #include "cmd/node/cluster/formation_settings.hpp"
-#include "net/clock.hpp"
+#include "net/loop/clock.hpp"
 
 #include <chrono>
 #include <exception>

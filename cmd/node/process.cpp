@@ -7,7 +7,7 @@
 #include "cmd/node/client_server.hpp"
 #include "cmd/node/options/sizing.hpp"
 #include "cmd/node/running_node.hpp"
-#include "net/clock.hpp"
+#include "net/loop/clock.hpp"
 #include "net/service/errors.hpp"
 
 #include <boost/asio/io_context.hpp>

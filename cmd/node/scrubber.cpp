@@ -1,6 +1,6 @@
 #include "cmd/node/scrubber.hpp"
 
-#include "net/clock.hpp"
+#include "net/loop/clock.hpp"
 
 #include <boost/asio/post.hpp>
 

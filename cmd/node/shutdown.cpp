@@ -1,7 +1,7 @@
 #include "cmd/node/shutdown.hpp"
 
 #include "cmd/cli/logging/log.hpp"
-#include "net/clock.hpp"
+#include "net/loop/clock.hpp"
 
 #include <chrono>
 #include <utility>

@@ -4,7 +4,7 @@
 #include "cmd/node/monitoring/metrics.hpp"
 #include "cmd/node/node.hpp"
 #include "core/replica/write_throttle.hpp"
-#include "net/clock.hpp"
+#include "net/loop/clock.hpp"
 
 #include <algorithm>
 #include <filesystem>

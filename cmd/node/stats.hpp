@@ -9,8 +9,8 @@
 #include "core/replica/replica.hpp"
 #include "net/health/member_report.hpp"
 #include "net/histogram.hpp"
+#include "net/loop/pause_monitor.hpp"
 #include "net/metrics/process.hpp"
-#include "net/pause_monitor.hpp"
 #include "net/peers/network_thread.hpp"
 #include "net/sinks/stream.hpp"
 

@@ -2,7 +2,7 @@
 
 #include "cmd/cli/environment.hpp"
 #include "cmd/cli/logging/log.hpp"
-#include "net/password_hash.hpp"
+#include "net/auth/password_hash.hpp"
 #include "net/tls/certificates.hpp"
 
 namespace graftd::vizor {

@@ -1,7 +1,7 @@
 #include "cmd/vizor/check.hpp"
 
 #include "cmd/cli/command.hpp"
-#include "net/json_text.hpp"
+#include "net/encoding/json_text.hpp"
 #include "viz/check/check_files.hpp"
 
 #include <fmt/core.h>

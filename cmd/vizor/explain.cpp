@@ -3,7 +3,7 @@
 #include "cmd/cli/command.hpp"
 #include "cmd/cli/help_text.hpp"
 #include "core/json_writer.hpp"
-#include "net/json_text.hpp"
+#include "net/encoding/json_text.hpp"
 #include "viz/diagnosis/finding.hpp"
 #include "viz/explain/findings.hpp"
 #include "viz/explain/logs.hpp"

@@ -6,7 +6,7 @@
 #include "cmd/cli/system_info.hpp"
 #include "cmd/cli/usage_error.hpp"
 #include "core/host_port.hpp"
-#include "net/url_userinfo.hpp"
+#include "net/encoding/url_userinfo.hpp"
 
 #include <fmt/core.h>
 

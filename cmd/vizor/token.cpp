@@ -1,7 +1,7 @@
 #include "cmd/vizor/token.hpp"
 
 #include "cmd/cli/command.hpp"
-#include "net/password_hash.hpp"
+#include "net/auth/password_hash.hpp"
 #include "viz/server/tokens.hpp"
 
 #include <fmt/core.h>

@@ -5,7 +5,7 @@
 #include "core/entry.hpp"
 #include "core/overloaded.hpp"
 #include "core/replica/request_traits.hpp"
-#include "net/password_hash.hpp"
+#include "net/auth/password_hash.hpp"
 
 #include <fmt/core.h>
 

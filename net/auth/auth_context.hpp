@@ -3,9 +3,9 @@
 #include "net/auth/authorizer.hpp"
 #include "net/auth/key_access.hpp"
 #include "net/auth/required_permission.hpp"
-#include "net/client_budget.hpp"
-#include "net/peer_identity.hpp"
-#include "net/request_meter.hpp"
+#include "net/clients/client_budget.hpp"
+#include "net/clients/peer_identity.hpp"
+#include "net/clients/request_meter.hpp"
 
 #include <functional>
 #include <memory>

@@ -5,9 +5,9 @@
 #include "net/auth/access_rules.hpp"
 #include "net/auth/audit_log.hpp"
 #include "net/auth/hash_queue.hpp"
-#include "net/client_budget.hpp"
-#include "net/password_hash.hpp"
-#include "net/peer_identity.hpp"
+#include "net/auth/password_hash.hpp"
+#include "net/clients/client_budget.hpp"
+#include "net/clients/peer_identity.hpp"
 
 #include <atomic>
 #include <cstddef>

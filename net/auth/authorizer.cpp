@@ -1,7 +1,7 @@
 #include "net/auth/authorizer.hpp"
 
 #include "net/auth/auth_context.hpp"
-#include "net/password_hash.hpp"
+#include "net/auth/password_hash.hpp"
 
 #include <algorithm>
 #include <utility>

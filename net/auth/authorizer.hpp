@@ -2,7 +2,7 @@
 
 #include "core/replica/effects.hpp"
 #include "net/auth/auth_service.hpp"
-#include "net/client_budget.hpp"
+#include "net/clients/client_budget.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "net/round_robin.hpp"
+#include "net/clients/round_robin.hpp"
 
 #include <algorithm>
 #include <cstddef>

@@ -1,8 +1,8 @@
 #pragma once
 
 #include "net/auth/fair_queue.hpp"
-#include "net/client_budget.hpp"
-#include "net/worker.hpp"
+#include "net/clients/client_budget.hpp"
+#include "net/loop/worker.hpp"
 
 #include <cstddef>
 #include <functional>

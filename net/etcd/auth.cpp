@@ -2,7 +2,7 @@
 
 #include "net/auth/auth_edits.hpp"
 #include "net/auth/auth_operations.hpp"
-#include "net/password_hash.hpp"
+#include "net/auth/password_hash.hpp"
 
 #include <fmt/core.h>
 

@@ -2,10 +2,10 @@
 
 #include "core/ensure.hpp"
 #include "core/json_writer.hpp"
-#include "net/base64.hpp"
+#include "net/encoding/base64.hpp"
+#include "net/encoding/json_size.hpp"
 #include "net/etcd/request_limits.hpp"
 #include "net/grpc/call_stats.hpp"
-#include "net/json_size.hpp"
 
 #include <boost/json/serialize.hpp>
 #include <boost/json/stream_parser.hpp>

@@ -1,11 +1,11 @@
 #include "net/etcd/lock_election.hpp"
 
 #include "core/json_writer.hpp"
+#include "net/clients/request_cost.hpp"
 #include "net/etcd/range_output.hpp"
 #include "net/etcd/ranges.hpp"
 #include "net/etcd/shared_response.hpp"
 #include "net/etcd/submit_txn.hpp"
-#include "net/request_cost.hpp"
 #include "net/service/watch_set.hpp"
 
 #include <fmt/core.h>

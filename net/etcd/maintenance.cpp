@@ -1,7 +1,7 @@
 #include "net/etcd/maintenance.hpp"
 
 #include "core/kv/alarms.hpp"
-#include "net/etcd_version.hpp"
+#include "net/service/etcd_version.hpp"
 
 #include <fmt/core.h>
 

@@ -1,6 +1,6 @@
 #include "net/etcd/response_encoder.hpp"
 
-#include "net/base64.hpp"
+#include "net/encoding/base64.hpp"
 
 #include <bit>
 #include <utility>

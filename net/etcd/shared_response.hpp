@@ -1,7 +1,7 @@
 #pragma once
 
+#include "net/clients/output_parts.hpp"
 #include "net/etcd/handler.hpp"
-#include "net/output_parts.hpp"
 #include "net/service/encoded_events.hpp"
 
 #include <functional>

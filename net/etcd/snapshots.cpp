@@ -1,7 +1,7 @@
 #include "net/etcd/snapshots.hpp"
 
-#include "net/etcd_version.hpp"
 #include "net/service/backup.hpp"
+#include "net/service/etcd_version.hpp"
 
 #include <memory>
 #include <optional>

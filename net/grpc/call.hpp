@@ -1,10 +1,10 @@
 #pragma once
 
 #include "core/types.hpp"
-#include "net/client_budget.hpp"
-#include "net/output_parts.hpp"
-#include "net/peer_identity.hpp"
-#include "net/request_meter.hpp"
+#include "net/clients/client_budget.hpp"
+#include "net/clients/output_parts.hpp"
+#include "net/clients/peer_identity.hpp"
+#include "net/clients/request_meter.hpp"
 
 #include <cstdint>
 #include <functional>

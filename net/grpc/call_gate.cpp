@@ -1,6 +1,6 @@
 #include "net/grpc/call_gate.hpp"
 
-#include "net/request_cost.hpp"
+#include "net/clients/request_cost.hpp"
 
 #include <utility>
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "net/client_error.hpp"
+#include "net/clients/client_error.hpp"
 #include "net/grpc/call.hpp"
 #include "net/histogram.hpp"
 

@@ -1,7 +1,7 @@
 #include "net/health/member_report.hpp"
 
 #include "core/json_writer.hpp"
-#include "net/json_value.hpp"
+#include "net/encoding/json_value.hpp"
 
 #include <boost/json/array.hpp>
 #include <boost/json/value.hpp>

@@ -1,9 +1,9 @@
 #include "net/http/client.hpp"
 
-#include "net/blocking_socket.hpp"
-#include "net/dns_resolver.hpp"
 #include "net/http/response_parser.hpp"
 #include "net/http/syntax.hpp"
+#include "net/sockets/blocking_socket.hpp"
+#include "net/sockets/dns_resolver.hpp"
 #include "net/tls/session.hpp"
 
 #include <boost/asio/error.hpp>

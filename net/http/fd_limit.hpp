@@ -1,6 +1,6 @@
 #pragma once
 
-#include "net/client_budget.hpp"
+#include "net/clients/client_budget.hpp"
 
 #include <cstddef>
 #include <string>

@@ -1,12 +1,12 @@
 #pragma once
 
-#include "net/client_budget.hpp"
+#include "net/clients/client_budget.hpp"
+#include "net/clients/output_parts.hpp"
+#include "net/clients/peer_identity.hpp"
 #include "net/http/exchange.hpp"
 #include "net/http/http2_header.hpp"
 #include "net/http/server.hpp"
 #include "net/http/socket.hpp"
-#include "net/output_parts.hpp"
-#include "net/peer_identity.hpp"
 
 #include <cstddef>
 #include <cstdint>

@@ -1,9 +1,9 @@
 #pragma once
 
-#include "net/client_budget.hpp"
+#include "net/clients/client_budget.hpp"
+#include "net/clients/peer_identity.hpp"
 #include "net/http/server.hpp"
 #include "net/http/socket.hpp"
-#include "net/peer_identity.hpp"
 
 #include <functional>
 #include <memory>

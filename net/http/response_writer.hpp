@@ -1,10 +1,10 @@
 #pragma once
 
-#include "net/client_budget.hpp"
+#include "net/clients/client_budget.hpp"
+#include "net/clients/output_parts.hpp"
 #include "net/http/message.hpp"
 #include "net/http/server.hpp"
 #include "net/http/socket.hpp"
-#include "net/output_parts.hpp"
 
 #include <cstddef>
 #include <span>

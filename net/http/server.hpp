@@ -1,12 +1,12 @@
 #pragma once
 
 #include "core/types.hpp"
-#include "net/client_budget.hpp"
+#include "net/clients/client_budget.hpp"
 #include "net/http/latency_metrics.hpp"
 #include "net/http/message.hpp"
 #include "net/http/origin_check.hpp"
 #include "net/http/rejection_log.hpp"
-#include "net/listener.hpp"
+#include "net/sockets/listener.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -25,7 +25,7 @@
 //  * It rejects browser requests from other sites (origin_check.hpp).
 //  * Everything that a connection holds is charged to its net::ClientAccount, and reads and writes
 //    have timeouts (ServerOptions). Under contention the largest consumer is slowed, receives 429
-//    or is closed; see net/client_budget.hpp.
+//    or is closed; see net/clients/client_budget.hpp.
 //  * A client is authenticated before its body is read, and an anonymous one may send only a few
 //    KiB. Anonymous connections are evicted in the order of their age, whatever they are doing.
 //

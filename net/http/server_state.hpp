@@ -1,6 +1,6 @@
 #pragma once
 
-#include "net/cpu_shares.hpp"
+#include "net/clients/cpu_shares.hpp"
 #include "net/http/protocol_upgrade.hpp"
 #include "net/http/server.hpp"
 #include "net/http/socket.hpp"

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "net/output_parts.hpp"
+#include "net/clients/output_parts.hpp"
 
 #include <array>
 #include <cstddef>

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "net/client_budget.hpp"
-#include "net/peer_identity.hpp"
+#include "net/clients/client_budget.hpp"
+#include "net/clients/peer_identity.hpp"
 
 #include <cstddef>
 #include <memory>

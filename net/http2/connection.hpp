@@ -27,7 +27,7 @@
 // The connection charges everything that it and nghttp2 hold to its net::ClientAccount. The budget,
 // not a setting of the connection, limits the number of streams. A connection whose output is
 // blocked is not read, and each turn of a connection on the event loop is bounded and counts toward
-// its user's share (net/cpu_shares.hpp).
+// its user's share (net/clients/cpu_shares.hpp).
 //
 // Connection::flush() drives the connection: it resumes waiting streams, writes frames and then
 // resumes the input. Each other class owns one part of the state:

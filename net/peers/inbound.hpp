@@ -2,12 +2,12 @@
 
 #include "core/configuration.hpp"
 #include "core/raft/effects.hpp"
-#include "net/listener.hpp"
 #include "net/peers/frame.hpp"
 #include "net/peers/handshake.hpp"
 #include "net/peers/probe.hpp"
 #include "net/peers/query.hpp"
 #include "net/peers/stream.hpp"
+#include "net/sockets/listener.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>

@@ -4,11 +4,11 @@
 #include "core/event/event.hpp"
 #include "core/raft/effects.hpp"
 #include "core/raft/message.hpp"
-#include "net/listener.hpp"
 #include "net/peers/frame.hpp"
 #include "net/peers/link_faults.hpp"
 #include "net/peers/query.hpp"
 #include "net/peers/stats.hpp"
+#include "net/sockets/listener.hpp"
 
 #include <cstdint>
 #include <functional>

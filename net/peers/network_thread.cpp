@@ -1,7 +1,7 @@
 #include "net/peers/network_thread.hpp"
 
+#include "net/loop/thread.hpp"
 #include "net/peers/stream.hpp"
-#include "net/thread.hpp"
 
 #include <boost/asio/executor_work_guard.hpp>
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "net/mailbox.hpp"
+#include "net/loop/mailbox.hpp"
 #include "net/peers/network.hpp"
 
 #include <boost/asio/io_context.hpp>

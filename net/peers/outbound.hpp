@@ -2,11 +2,11 @@
 
 #include "core/raft/effects.hpp"
 #include "core/random.hpp"
-#include "net/dns_resolver.hpp"
 #include "net/peers/frame.hpp"
 #include "net/peers/handshake.hpp"
 #include "net/peers/probe.hpp"
 #include "net/peers/stream.hpp"
+#include "net/sockets/dns_resolver.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>

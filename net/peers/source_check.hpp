@@ -1,6 +1,6 @@
 #pragma once
 
-#include "net/dns_resolver.hpp"
+#include "net/sockets/dns_resolver.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/address.hpp>

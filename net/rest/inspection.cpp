@@ -2,9 +2,9 @@
 
 #include "core/json_writer.hpp"
 #include "core/time_format.hpp"
-#include "net/base64.hpp"
-#include "net/json_text.hpp"
-#include "net/json_value.hpp"
+#include "net/encoding/base64.hpp"
+#include "net/encoding/json_text.hpp"
+#include "net/encoding/json_value.hpp"
 #include "net/rest/key_value_json.hpp"
 #include "net/rest/keys.hpp"
 

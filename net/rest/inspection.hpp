@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/kv/key_version.hpp"
-#include "net/activity.hpp"
+#include "net/clients/activity.hpp"
 #include "net/rest/route_request.hpp"
 
 #include <string>

@@ -1,7 +1,7 @@
 #include "net/rest/key_value_json.hpp"
 
 #include "core/json_writer.hpp"
-#include "net/base64.hpp"
+#include "net/encoding/base64.hpp"
 
 namespace graftd::rest {
 

@@ -1,6 +1,6 @@
 #include "net/rest/leases.hpp"
 
-#include "net/base64.hpp"
+#include "net/encoding/base64.hpp"
 #include "net/rest/body_parser.hpp"
 #include "net/rest/idempotency_key.hpp"
 #include "net/rest/key_value_json.hpp"

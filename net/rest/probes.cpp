@@ -4,7 +4,7 @@
 #include "core/kv/request.hpp"
 #include "core/replica/effects.hpp"
 #include "core/replica/errors.hpp"
-#include "net/json_text.hpp"
+#include "net/encoding/json_text.hpp"
 #include "net/rest/responses.hpp"
 
 #include <fmt/core.h>

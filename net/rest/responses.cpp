@@ -3,12 +3,12 @@
 #include "core/ensure.hpp"
 #include "core/json_writer.hpp"
 #include "core/overloaded.hpp"
-#include "net/etcd_version.hpp"
 #include "net/rest/key_value_json.hpp"
 #include "net/rest/leases.hpp"
 #include "net/rest/openapi.hpp"
 #include "net/rest/transaction.hpp"
 #include "net/rest/watch.hpp"
+#include "net/service/etcd_version.hpp"
 
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>

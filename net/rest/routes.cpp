@@ -1,7 +1,7 @@
 #include "net/rest/routes.hpp"
 
 #include "core/json_writer.hpp"
-#include "net/password_hash.hpp"
+#include "net/auth/password_hash.hpp"
 #include "net/rest/backup.hpp"
 #include "net/rest/body_parser.hpp"
 #include "net/rest/inspection.hpp"

@@ -1,8 +1,8 @@
 #include "net/rest/transaction.hpp"
 
 #include "core/json_writer.hpp"
-#include "net/base64.hpp"
-#include "net/json_size.hpp"
+#include "net/encoding/base64.hpp"
+#include "net/encoding/json_size.hpp"
 #include "net/rest/idempotency_key.hpp"
 #include "net/rest/inspection.hpp"
 #include "net/rest/key_value_json.hpp"

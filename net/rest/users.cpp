@@ -3,7 +3,7 @@
 #include "core/json_writer.hpp"
 #include "core/time_format.hpp"
 #include "net/auth/auth_edits.hpp"
-#include "net/base64.hpp"
+#include "net/encoding/base64.hpp"
 #include "net/rest/responses.hpp"
 #include "net/rest/route_request.hpp"
 

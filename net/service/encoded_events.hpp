@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/types.hpp"
-#include "net/client_budget.hpp"
+#include "net/clients/client_budget.hpp"
 
 #include <compare>
 #include <cstddef>

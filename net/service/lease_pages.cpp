@@ -1,7 +1,7 @@
 #include "net/service/lease_pages.hpp"
 
 #include "core/kv/response_size.hpp"
-#include "net/client_budget.hpp"
+#include "net/clients/client_budget.hpp"
 
 #include <utility>
 

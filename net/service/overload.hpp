@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/replica/options.hpp"
-#include "net/client_budget.hpp"
+#include "net/clients/client_budget.hpp"
 
 #include <cstddef>
 #include <cstdint>

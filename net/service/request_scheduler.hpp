@@ -1,12 +1,12 @@
 #pragma once
 
 #include "net/auth/authorizer.hpp"
-#include "net/client_budget.hpp"
+#include "net/clients/client_budget.hpp"
+#include "net/clients/request_cost.hpp"
+#include "net/clients/round_robin.hpp"
 #include "net/http/threads.hpp"
-#include "net/lazy_timer.hpp"
-#include "net/mailbox.hpp"
-#include "net/request_cost.hpp"
-#include "net/round_robin.hpp"
+#include "net/loop/lazy_timer.hpp"
+#include "net/loop/mailbox.hpp"
 #include "net/service/overload.hpp"
 
 #include <array>

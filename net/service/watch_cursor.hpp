@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/kv/request.hpp"
-#include "net/client_budget.hpp"
+#include "net/clients/client_budget.hpp"
 
 #include <boost/intrusive/list_hook.hpp>
 

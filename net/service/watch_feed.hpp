@@ -3,7 +3,7 @@
 #include "core/replica/effects.hpp"
 #include "core/replica/watch_index.hpp"
 #include "net/auth/authorizer.hpp"
-#include "net/round_robin.hpp"
+#include "net/clients/round_robin.hpp"
 #include "net/service/encoded_events.hpp"
 #include "net/service/history_window.hpp"
 #include "net/service/watch_cursor.hpp"

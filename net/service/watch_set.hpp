@@ -1,7 +1,7 @@
 #pragma once
 
 #include "net/auth/auth_context.hpp"
-#include "net/client_budget.hpp"
+#include "net/clients/client_budget.hpp"
 #include "net/service/revision_assembler.hpp"
 #include "net/service/watch_cursor.hpp"
 #include "net/service/watch_feed.hpp"

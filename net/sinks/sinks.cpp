@@ -1,9 +1,9 @@
 #include "net/sinks/sinks.hpp"
 
 #include "core/host_port.hpp"
+#include "net/encoding/url_userinfo.hpp"
 #include "net/http/client.hpp"
-#include "net/thread.hpp"
-#include "net/url_userinfo.hpp"
+#include "net/loop/thread.hpp"
 
 #include <climits>
 #include <fmt/core.h>

@@ -1,9 +1,9 @@
 #include "net/sinks/stream.hpp"
 
+#include "net/encoding/url_userinfo.hpp"
+#include "net/loop/thread.hpp"
 #include "net/sinks/queue.hpp"
 #include "net/sinks/sinks.hpp"
-#include "net/thread.hpp"
-#include "net/url_userinfo.hpp"
 
 #include <thread>
 #include <utility>

@@ -1,6 +1,6 @@
 #include "net/tls/certificates.hpp"
 
-#include "net/thread.hpp"
+#include "net/loop/thread.hpp"
 #include "net/tls/openssl.hpp"
 #include "net/tls/verifier.hpp"
 

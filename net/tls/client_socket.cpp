@@ -1,7 +1,7 @@
 #include "net/tls/client_socket.hpp"
 
-#include "net/blocking_socket.hpp"
-#include "net/dns_resolver.hpp"
+#include "net/sockets/blocking_socket.hpp"
+#include "net/sockets/dns_resolver.hpp"
 #include "net/tls/certificates.hpp"
 #include "net/tls/openssl.hpp"
 #include "net/tls/verifier.hpp"

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "net/peer_identity.hpp"
+#include "net/clients/peer_identity.hpp"
 
 #include <boost/system/error_code.hpp>
 

@@ -1,8 +1,8 @@
 #include "net/tls/socket.hpp"
 
-#include "net/round_robin.hpp"
+#include "net/clients/round_robin.hpp"
+#include "net/loop/worker.hpp"
 #include "net/tls/certificates.hpp"
-#include "net/worker.hpp"
 
 #include <boost/asio/execution_context.hpp>
 #include <boost/asio/executor_work_guard.hpp>

@@ -2,7 +2,7 @@
 
 #include "core/time_format.hpp"
 #include "core/timestamp.hpp"
-#include "net/json_text.hpp"
+#include "net/encoding/json_text.hpp"
 
 #include <boost/json.hpp>
 

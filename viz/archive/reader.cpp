@@ -3,7 +3,7 @@
 #include "core/json_writer.hpp"
 #include "core/kv/inspection.hpp"
 #include "core/time_format.hpp"
-#include "net/json_text.hpp"
+#include "net/encoding/json_text.hpp"
 #include "net/rest/inspection.hpp"
 #include "net/rest/key_value_json.hpp"
 

@@ -1,6 +1,6 @@
 #include "viz/diagnosis/monitor.hpp"
 
-#include "net/json_value.hpp"
+#include "net/encoding/json_value.hpp"
 
 #include <boost/json/array.hpp>
 #include <boost/json/value.hpp>

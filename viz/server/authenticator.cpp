@@ -1,7 +1,7 @@
 #include "viz/server/authenticator.hpp"
 
-#include "net/base64.hpp"
-#include "net/password_hash.hpp"
+#include "net/auth/password_hash.hpp"
+#include "net/encoding/base64.hpp"
 
 #include <fmt/core.h>
 

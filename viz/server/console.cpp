@@ -1,7 +1,7 @@
 #include "viz/server/console.hpp"
 
-#include "net/base64.hpp"
-#include "net/json_text.hpp"
+#include "net/encoding/base64.hpp"
+#include "net/encoding/json_text.hpp"
 #include "viz/json_value.hpp"
 #include "viz/revert/revert.hpp"
 #include "viz/values/value.hpp"

@@ -1,6 +1,6 @@
 #include "viz/server/explain.hpp"
 
-#include "net/worker.hpp"
+#include "net/loop/worker.hpp"
 #include "viz/check/checker.hpp"
 #include "viz/eventlog/event_log.hpp"
 #include "viz/explain/logs.hpp"

@@ -1,6 +1,6 @@
 #include "viz/server/ingest_worker.hpp"
 
-#include "net/thread.hpp"
+#include "net/loop/thread.hpp"
 
 #include <chrono>
 #include <optional>

@@ -39,9 +39,9 @@ struct IngestQueueLimits {
 // body does not block the web UI or other senders. The results are posted to the owner's thread,
 // which is the server's event loop.
 //
-// This class does not use Worker (net/worker.hpp), because its loop is a scheduler rather than a
-// task queue: it interleaves partly read bodies with new ones under a byte budget, blocks while the
-// owner is behind, and flushes on a timer. On top of Worker it would still need its own queues,
+// This class does not use Worker (net/loop/worker.hpp), because its loop is a scheduler rather than
+// a task queue: it interleaves partly read bodies with new ones under a byte budget, blocks while
+// the owner is behind, and flushes on a timer. On top of Worker it would still need its own queues,
 // lock and stop flag.
 class IngestWorker {
  public:

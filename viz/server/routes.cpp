@@ -1,8 +1,8 @@
 #include "viz/server/routes.hpp"
 
 #include "core/json_writer.hpp"
+#include "net/auth/password_hash.hpp"
 #include "net/metrics/text.hpp"
-#include "net/password_hash.hpp"
 #include "viz/eventlog/health_json.hpp"
 #include "viz/eventlog/journal.hpp"
 #include "viz/json_value.hpp"

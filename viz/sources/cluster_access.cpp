@@ -1,6 +1,6 @@
 #include "viz/sources/cluster_access.hpp"
 
-#include "net/client_name.hpp"
+#include "net/clients/client_name.hpp"
 #include "net/http/served_by_header.hpp"
 #include "viz/json_value.hpp"
 

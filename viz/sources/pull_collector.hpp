@@ -1,6 +1,6 @@
 #pragma once
 
-#include "net/worker.hpp"
+#include "net/loop/worker.hpp"
 #include "viz/sources/cluster_access.hpp"
 #include "viz/sources/source.hpp"
 

@@ -2,7 +2,7 @@
 
 #include "core/bytes.hpp"
 #include "core/time_format.hpp"
-#include "net/json_value.hpp"
+#include "net/encoding/json_value.hpp"
 #include "viz/values/schema.hpp"
 #include "viz/values/text.hpp"
 

@@ -1,6 +1,6 @@
 #include "viz/values/value.hpp"
 
-#include "net/json_value.hpp"
+#include "net/encoding/json_value.hpp"
 #include "viz/values/kubernetes.hpp"
 #include "viz/values/text.hpp"
 

@@ -2,7 +2,7 @@
 
 #include "cmd/cli/credentials.hpp"
 #include "cmd/cli/output.hpp"
-#include "net/base64.hpp"
+#include "net/encoding/base64.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/core.h>

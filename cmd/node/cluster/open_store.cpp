@@ -9,7 +9,7 @@
 #include "cmd/node/options/addresses.hpp"
 #include "cmd/node/options/sizing.hpp"
 #include "core/ensure.hpp"
-#include "net/clock.hpp"
+#include "net/loop/clock.hpp"
 #include "net/peers/network.hpp"
 #include "store/etcd/fence.hpp"
 #include "store/state/wipe.hpp"

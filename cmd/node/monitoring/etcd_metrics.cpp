@@ -1,7 +1,7 @@
 #include "cmd/node/monitoring/metrics.hpp"
 #include "core/configuration.hpp"
 #include "net/etcd/methods.hpp"
-#include "net/etcd_version.hpp"
+#include "net/service/etcd_version.hpp"
 
 #include <fmt/core.h>
 

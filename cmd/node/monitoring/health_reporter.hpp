@@ -7,7 +7,7 @@
 #include "core/kv/request.hpp"
 #include "core/raft/message.hpp"
 #include "core/types.hpp"
-#include "net/activity.hpp"
+#include "net/clients/activity.hpp"
 #include "net/health/member_report.hpp"
 #include "net/peers/link_faults.hpp"
 #include "net/peers/stats.hpp"

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "net/activity.hpp"
+#include "net/clients/activity.hpp"
 
 #include <cstdint>
 

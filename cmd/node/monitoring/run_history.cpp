@@ -1,7 +1,7 @@
 #include "cmd/node/monitoring/run_history.hpp"
 
 #include "cmd/cli/system_info.hpp"
-#include "net/clock.hpp"
+#include "net/loop/clock.hpp"
 
 #include <fmt/core.h>
 

@@ -6,7 +6,7 @@
 #include "cmd/node/options/sizing.hpp"
 #include "core/ensure.hpp"
 #include "core/kv/quota.hpp"
-#include "net/url_userinfo.hpp"
+#include "net/encoding/url_userinfo.hpp"
 
 #include <fmt/core.h>
 

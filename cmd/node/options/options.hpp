@@ -8,8 +8,8 @@
 #include "core/replica/options.hpp"
 #include "core/types.hpp"
 #include "net/auth/access_rules.hpp"
-#include "net/listener.hpp"
-#include "net/password_hash.hpp"
+#include "net/auth/password_hash.hpp"
+#include "net/sockets/listener.hpp"
 #include "net/tls/files.hpp"
 #include "net/tls/protocol.hpp"
 

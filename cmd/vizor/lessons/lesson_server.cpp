@@ -1,7 +1,7 @@
 #include "cmd/vizor/lessons/lesson_server.hpp"
 
 #include "core/overloaded.hpp"
-#include "net/json_text.hpp"
+#include "net/encoding/json_text.hpp"
 #include "net/rest/responses.hpp"
 #include "net/rest/routes.hpp"
 #include "viz/json_value.hpp"

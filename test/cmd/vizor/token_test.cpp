@@ -3,7 +3,7 @@
 #include "cmd/cli/usage_error.hpp"
 #include "cmd/subcommands.hpp"
 #include "cmd/vizor/vizor.hpp"
-#include "net/password_hash.hpp"
+#include "net/auth/password_hash.hpp"
 #include "test/cmd/command_line.hpp"
 #include "viz/server/tokens.hpp"
 

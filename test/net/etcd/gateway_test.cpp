@@ -1,6 +1,6 @@
 #include "net/etcd/gateway.hpp"
 
-#include "net/base64.hpp"
+#include "net/encoding/base64.hpp"
 #include "net/etcd/methods.hpp"
 #include "net/etcd/request_limits.hpp"
 #include "store/etcd/snapshot_file.hpp"

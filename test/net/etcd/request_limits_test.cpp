@@ -1,7 +1,7 @@
 #include "net/etcd/request_limits.hpp"
 
 #include "core/bytes.hpp"
-#include "net/base64.hpp"
+#include "net/encoding/base64.hpp"
 #include "net/etcd/json.hpp"
 #include "net/etcd/methods.hpp"
 #include "net/service/overload.hpp"

@@ -1,7 +1,7 @@
 #include "net/http/threads.hpp"
 
 #include "net/http/session.hpp"
-#include "net/mailbox.hpp"
+#include "net/loop/mailbox.hpp"
 #include "test/net/http/fixture.hpp"
 #include "test/net/loop_thread.hpp"
 

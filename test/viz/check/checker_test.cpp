@@ -1,6 +1,6 @@
 #include "viz/check/checker.hpp"
 
-#include "net/json_text.hpp"
+#include "net/encoding/json_text.hpp"
 #include "test/viz/check/fixture.hpp"
 #include "viz/check/check_files.hpp"
 

@@ -14,7 +14,7 @@ const STAGES = ["queue", "disk", "quorum", "apply", "send"];
 const LOAD_TITLES = ["Load", "#Requests", "#Bytes", "#Time", "#Watches", "#Leases"];
 
 /**
- * Returns the figure by which members rank loads too (net/activity.cpp).
+ * Returns the figure by which members rank loads too (net/clients/activity.cpp).
  * @param {Row} load
  */
 function weightOf({ requests, leases, watches, bytes, time_us: time, watch_stall_us: stall }) {

@@ -1,0 +1,22 @@
+#include "net/clients/client_name.hpp"
+
+#include "core/json_writer.hpp"
+
+#include <fmt/core.h>
+
+namespace graftd::net {
+
+ClientName::ClientName(std::string_view user_name,
+                       std::string_view ip_address,
+                       std::string_view agent)
+    : Author{std::string(truncate_utf8(user_name, field_bytes_max)),
+             std::string(ip_address.substr(0, field_bytes_max))},
+      user_agent(truncate_utf8(agent, field_bytes_max)),
+      id(fmt::format("{} {} {}{}", address, user.size(), user, user_agent)) {}
+
+std::string ClientName::describe() const {
+  return escape_controls((user.empty() ? "" : user + " at ") + address +
+                         (user_agent.empty() ? "" : " (" + user_agent + ")"));
+}
+
+}  // namespace graftd::net

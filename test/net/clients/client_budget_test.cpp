@@ -1,0 +1,249 @@
+#include "net/clients/client_budget.hpp"
+
+#include <doctest/doctest.h>
+
+#include <deque>
+#include <thread>
+#include <vector>
+
+namespace graftd::net {
+namespace {
+
+constexpr std::size_t mib = 1 << 20;
+
+// A budget with small limits on a server that requires credentials.
+struct SmallBudget {
+  struct Client {
+    std::shared_ptr<ClientAccount> account;
+    std::vector<Charge> charges{};
+    int evictions = 0;
+
+    bool take(Resource resource, std::size_t amount = 1) {
+      charges.push_back(account->try_charge(resource, amount));
+      return static_cast<bool>(charges.back());
+    }
+
+    std::size_t take_all(Resource resource) {
+      std::size_t count = 0;
+      while (take(resource)) {
+        ++count;
+      }
+      return count;
+    }
+  };
+
+  SmallBudget() {
+    ClientBudgetOptions options;
+    options.limits = {64 * mib, 16, 160, 160, 160, 16 * mib};
+    options.anonymous_limits = {4 * mib, 4, 16, 0, 8, mib};
+    options.requires_credentials = [this] { return requires_credentials; };
+    options.logger = [this](const std::string& message) { log.push_back(message); };
+    options.idle_eviction_after = {};
+    options.flag = "-client-memory";
+    budget = std::make_shared<ClientBudget>(options);
+  }
+
+  // An empty `user` leaves the client anonymous.
+  Client& connect(const std::string& user, const std::string& address = "10.0.0.1") {
+    Client& client = clients.emplace_back();
+    client.account =
+        budget->open_account(address + ":1000", [&client](Resource) { ++client.evictions; });
+    if (!user.empty()) {
+      client.account->identify(user, user == "root" ? Trust::admin : Trust::user);
+    }
+    return client;
+  }
+
+  bool requires_credentials = true;
+  std::vector<std::string> log;
+  std::shared_ptr<ClientBudget> budget;
+  std::deque<Client> clients;
+};
+
+TEST_CASE_FIXTURE(SmallBudget, "a charge counts until it is released, also after the close") {
+  Client& client = connect("");
+  Charge charge = client.account->charge(Resource::memory, 1000);
+  CHECK(budget->stats().anonymous_used.memory == 1000);
+  client.account->identify("alice", Trust::user);
+  charge.resize(3000);
+  CHECK(budget->stats().anonymous_used.memory == 0);
+  CHECK(budget->stats().used.memory == 3000);
+  client.account->close();
+  CHECK(budget->stats().used.connections == 0);
+  CHECK(budget->stats().used.memory == 3000);
+  charge = {};
+  CHECK(budget->stats().used.memory == 0);
+}
+
+TEST_CASE_FIXTURE(SmallBudget, "without contention one client may use the whole limit") {
+  Client& only = connect("apiserver");
+  CHECK(only.take_all(Resource::watches) == 160);
+  CHECK(only.evictions == 0);
+  CHECK(only.account->describe_refusal(Resource::watches).ends_with("raise -client-memory"));
+  REQUIRE(log.size() == 1);
+  CHECK(log[0].find("user apiserver at 10.0.0.1") != std::string::npos);
+}
+
+TEST_CASE_FIXTURE(SmallBudget, "another user is served from the reserve before anyone is evicted") {
+  Client& hog = connect("hog");
+  hog.take_all(Resource::watches);
+  Client& other = connect("other");
+  CHECK(other.take(Resource::watches, 40));
+  CHECK(hog.evictions == 0);
+  CHECK(other.take(Resource::watches));
+  CHECK(hog.evictions == 1);
+  CHECK_FALSE(hog.take(Resource::watches));
+}
+
+TEST_CASE_FIXTURE(SmallBudget,
+                  "more connections and addresses do not use up other users' reserve") {
+  for (int i = 0; i < 12; ++i) {
+    connect("hog", "10.0.0." + std::to_string(i / 2)).take_all(Resource::requests);
+  }
+  CHECK(budget->stats().used.requests <= 180);
+  CHECK(connect("other").take(Resource::requests, 20));
+  CHECK(budget->stats().evictions.requests == 0);
+  CHECK(connect("root").take(Resource::requests));
+}
+
+TEST_CASE_FIXTURE(SmallBudget,
+                  "memory is taken from the largest user, not the largest connection") {
+  Client& single = connect("single");
+  single.charges.push_back(single.account->charge(Resource::memory, 20 * mib));
+  std::vector<Client*> many;
+  for (std::size_t size = 5; size <= 10; ++size) {
+    many.push_back(&connect("many"));
+    many.back()->charges.push_back(many.back()->account->charge(Resource::memory, size * mib));
+  }
+  CHECK(single.evictions == 0);
+  CHECK(many.back()->evictions == 1);
+  CHECK(budget->stats().evictions.memory == 1);
+}
+
+TEST_CASE_FIXTURE(SmallBudget, "at the memory limit the next caller is served") {
+  requires_credentials = false;
+  Client& hog = connect("");
+  hog.charges.push_back(hog.account->charge(Resource::memory, 64 * mib));
+  CHECK_FALSE(hog.take(Resource::memory, 1));
+  CHECK(connect("").take(Resource::memory, mib));
+  CHECK(hog.evictions == 1);
+}
+
+TEST_CASE_FIXTURE(SmallBudget, "others do not pay for a consumer that has already disconnected") {
+  Client& gone = connect("gone");
+  gone.charges.push_back(gone.account->charge(Resource::memory, 63 * mib));
+  gone.account->close();
+  Client& other = connect("other");
+  other.charges.push_back(other.account->charge(Resource::memory, 2 * mib));
+  CHECK(other.evictions == 0);
+}
+
+TEST_CASE_FIXTURE(SmallBudget, "the largest consumer is throttled, but not stopped for good") {
+  Client& hog = connect("hog");
+  Client& other = connect("other");
+  REQUIRE(other.take(Resource::memory, mib));
+  REQUIRE(hog.take(Resource::memory, 40 * mib));
+  CHECK_FALSE(hog.account->is_throttled());
+  REQUIRE(hog.take(Resource::memory, 10 * mib));
+  CHECK(hog.account->is_throttled());
+  CHECK_FALSE(other.account->is_throttled());
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(10);
+  while (hog.account->is_throttled()) {
+    REQUIRE(std::chrono::steady_clock::now() < deadline);
+    std::this_thread::sleep_for(ClientAccount::throttle_interval);
+  }
+}
+
+TEST_CASE_FIXTURE(SmallBudget, "shared output counts once, and its holders are evicted for it") {
+  Client& reader = connect("reader");
+  REQUIRE(reader.take(Resource::memory, mib));
+  const SharedOutput first = budget->share(std::string(40 * mib, 'x'));
+  std::vector<Client*> slow = {&connect("slow"), &connect("slow")};
+  for (Client* client : slow) {
+    client->charges.push_back(client->account->charge_shared(first->size()));
+  }
+  CHECK(budget->stats().used.memory < 42 * mib);
+  SharedOutput second = budget->share(std::string(30 * mib, 'x'));
+  CHECK(slow[0]->evictions + slow[1]->evictions >= 1);
+  CHECK(reader.evictions == 0);
+  second.reset();
+  CHECK(budget->stats().used.memory < 42 * mib);
+}
+
+TEST_CASE_FIXTURE(SmallBudget, "anonymous connections replace only each other, oldest first") {
+  Client& user = connect("alice");
+  user.account->set_idle(true);
+  Client& elsewhere = connect("", "10.0.0.2");
+  Client& oldest = connect("");
+  for (int i = 0; i < 50; ++i) {
+    REQUIRE(connect("").account != nullptr);
+  }
+  CHECK(oldest.evictions == 1);
+  CHECK(clients.back().evictions == 0);
+  CHECK(elsewhere.evictions == 0);
+  CHECK(user.evictions == 0);
+  CHECK(budget->stats().anonymous_used.connections == 4);
+}
+
+TEST_CASE_FIXTURE(SmallBudget, "one user cannot take all connections") {
+  for (int i = 0; i < 16; ++i) {
+    REQUIRE(connect("hog").evictions == 0);
+  }
+  CHECK(connect("hog").evictions == 1);
+  clients[3].account->set_idle(true);
+  CHECK(connect("hog").evictions == 0);
+  CHECK(clients[3].evictions == 1);
+  CHECK(connect("other").evictions == 0);
+  CHECK(connect("hog", "10.0.0.2").evictions == 0);
+  CHECK(clients[0].evictions == 0);
+}
+
+TEST_CASE_FIXTURE(SmallBudget, "an administrator gets in when all users hold equally little") {
+  for (int i = 0; i < 16; ++i) {
+    connect("user" + std::to_string(i));
+  }
+  CHECK(connect("late").evictions == 1);
+  CHECK(connect("root").evictions == 0);
+  CHECK(budget->stats().evictions.connections == 2);
+}
+
+TEST_CASE_FIXTURE(SmallBudget, "an address is an IPv4 address or an IPv6 /64") {
+  CHECK(connect("", "[2001:db8:0:1:aaaa:b:c:d]").account->address() == "2001:db8:0:1::/64");
+  CHECK(connect("", "[::ffff:10.1.2.3]").account->address() == "10.1.2.3");
+  CHECK(connect("", "10.1.2.3").account->address() == "10.1.2.3");
+}
+
+TEST_CASE("the sums return to zero after threads have charged, moved and evicted accounts") {
+  ClientBudgetOptions options;
+  options.limits.memory = 7 * mib;
+  options.limits.streams = options.limits.watches = 3584;
+  options.anonymous_limits.memory = mib;
+  options.requires_credentials = [] { return true; };
+  const auto budget = std::make_shared<ClientBudget>(options);
+  std::vector<std::jthread> threads;
+  for (int thread = 0; thread < 4; ++thread) {
+    threads.emplace_back([&budget, thread] {
+      std::deque<Charge> charges;
+      for (int i = 0; i < 2000; ++i) {
+        const auto account = budget->open_account("10.0.0.1:1", [](Resource) {});
+        if (account == nullptr) {
+          continue;
+        }
+        charges.push_back(account->charge(Resource::memory, 300'000));
+        account->identify("user" + std::to_string(thread), Trust::user);
+        charges.push_back(account->try_charge(Resource::memory, 300'000));
+        while (charges.size() > 40) {
+          charges.pop_front();
+        }
+      }
+    });
+  }
+  threads.clear();
+  const ClientBudgetStats stats = budget->stats();
+  CHECK(stats.evictions.memory > 0);
+  CHECK(stats.used.memory + stats.anonymous_used.memory == 0);
+  CHECK(stats.used.connections + stats.anonymous_used.connections == 0);
+}
+
+}  // namespace
+}  // namespace graftd::net
