@@ -3,7 +3,7 @@
 #include "cmd/cli/environment.hpp"
 #include "cmd/etcd/settings.hpp"
 #include "cmd/node/options/options.hpp"
-#include "cmd/node/preflight.hpp"
+#include "cmd/node/preflight/preflight.hpp"
 
 namespace graftd::etcdmain {
 

@@ -3,10 +3,10 @@
 #include "cmd/cli/flag_values.hpp"
 #include "cmd/cli/logging/log.hpp"
 #include "cmd/cli/logging/recurring_warnings.hpp"
-#include "cmd/node/auth.hpp"
-#include "cmd/node/client_server.hpp"
 #include "cmd/node/options/sizing.hpp"
 #include "cmd/node/running_node.hpp"
+#include "cmd/node/serving/auth.hpp"
+#include "cmd/node/serving/client_server.hpp"
 #include "net/loop/clock.hpp"
 #include "net/service/errors.hpp"
 

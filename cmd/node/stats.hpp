@@ -1,10 +1,10 @@
 #pragma once
 
-#include "cmd/node/client_server.hpp"
-#include "cmd/node/disk_threads.hpp"
 #include "cmd/node/log/operator_log.hpp"
 #include "cmd/node/monitoring/metrics.hpp"
 #include "cmd/node/options/options.hpp"
+#include "cmd/node/serving/client_server.hpp"
+#include "cmd/node/storage/disk_threads.hpp"
 #include "core/event/event.hpp"
 #include "core/replica/replica.hpp"
 #include "net/health/member_report.hpp"

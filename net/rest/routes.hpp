@@ -21,8 +21,8 @@
 //
 // One table in routes.cpp defines each route's method, path pattern, required permission, parser
 // and query parameters. Routing, 404 and 405 responses, body limits and the OpenAPI document are
-// all derived from it. The node's HttpRouter (cmd/node/client_server.cpp) serves a request in these
-// steps:
+// all derived from it. The node's HttpRouter (cmd/node/serving/client_server.cpp) serves a request
+// in these steps:
 //
 //   1. required_permission_for() finds the permission, and net/auth authenticates the client.
 //      The server reads the body only after that.

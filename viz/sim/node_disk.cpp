@@ -14,7 +14,7 @@ namespace graftd::sim {
 namespace {
 
 // The retry intervals for writes that find no space, and the longest delay before a node notices a
-// change in free space. They model cmd/node/disk_threads.cpp.
+// change in free space. They model cmd/node/storage/disk_threads.cpp.
 constexpr Duration log_retry_interval = std::chrono::milliseconds(200);
 constexpr Duration snapshot_retry_interval_min = std::chrono::seconds(1);
 constexpr Duration snapshot_retry_interval_max = std::chrono::seconds(16);

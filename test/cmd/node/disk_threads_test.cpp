@@ -1,4 +1,4 @@
-#include "cmd/node/disk_threads.hpp"
+#include "cmd/node/storage/disk_threads.hpp"
 
 #include <doctest/doctest.h>
 

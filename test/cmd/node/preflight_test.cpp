@@ -1,4 +1,4 @@
-#include "cmd/node/preflight.hpp"
+#include "cmd/node/preflight/preflight.hpp"
 
 #include "core/replica/replica.hpp"
 #include "store/state/state.hpp"

@@ -212,7 +212,7 @@ NOT_REMEDIES = {
         "cmd/cert/", "net/tls/", "cmd/node/options/certificates.cpp", "cmd/etcd/config_file.cpp",
         "cmd/etcd/settings.cpp", "cmd/etcd: remove these flags", "cmd/etcd: remove the variable",
         "cmd/node: can impersonate this node", "cmd/node: from -listen-client", "cmd/node: -insecure accepts",
-        "cmd/node/preflight.cpp: replace the file", "net/grpc: the Origin header"],
+        "cmd/node/preflight/preflight.cpp: replace the file", "net/grpc: the Origin header"],
     "A test tool speaks of its own faults and keys.": [
         "cmd/chaos/", "viz/sim/", "cmd/client/bench.cpp", "net/rest/chaos.cpp"],
     "The caller is asked to make its own request smaller.": [

@@ -13,7 +13,7 @@ namespace {
 constexpr Duration request_timeout = std::chrono::seconds(3);
 // A removal whose outcome is unknown may still take effect for this long.
 constexpr Duration removal_grace_period = std::chrono::seconds(12);
-// Matches drain_timeout in cmd/node/shutdown.cpp.
+// Matches drain_timeout in cmd/node/serving/shutdown.cpp.
 constexpr Duration drain_time = std::chrono::seconds(1);
 constexpr Duration retry_delay = std::chrono::milliseconds(300);
 
@@ -344,7 +344,7 @@ void Administrator::transfer_leadership() {
       });
 }
 
-// Follows the sequence in cmd/node/shutdown.cpp.
+// Follows the sequence in cmd/node/serving/shutdown.cpp.
 void Administrator::stop_member(std::size_t node_index) {
   Node& node = *cluster_.nodes[node_index];
   if (!node.running() || node.paused() || is_shutdown_requested(node_index, node.generation())) {

@@ -207,7 +207,7 @@ WriteResult RealStorage::write(const raft::LogWrite& write) {
 }
 
 // Writes the snapshot and then runs maintenance, like SnapshotWriterThread
-// (cmd/node/disk_threads.hpp).
+// (cmd/node/storage/disk_threads.hpp).
 bool RealStorage::write_snapshot(const kv::SnapshotWrite& write) {
   const bool is_written = stores_->state.try_write(write).has_value();
   while (stores_->state.run_maintenance(full_ ? 0 : sim_garbage_bytes_min)) {

@@ -1,4 +1,4 @@
-#include "cmd/node/shutdown.hpp"
+#include "cmd/node/serving/shutdown.hpp"
 
 #include "cmd/cli/logging/log.hpp"
 #include "net/loop/clock.hpp"

@@ -1,4 +1,4 @@
-#include "cmd/node/backup_file.hpp"
+#include "cmd/node/storage/backup_file.hpp"
 
 #include "cmd/cli/logging/log.hpp"
 #include "cmd/node/cluster/open_store.hpp"

@@ -1,4 +1,4 @@
-#include "cmd/node/scrubber.hpp"
+#include "cmd/node/storage/scrubber.hpp"
 
 #include "net/loop/clock.hpp"
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "cmd/node/preflight.hpp"
+#include "cmd/node/preflight/preflight.hpp"
 #include "core/formation/report.hpp"
 
 namespace graftd::node {

@@ -1,11 +1,11 @@
 #pragma once
 
-#include "cmd/node/background_task.hpp"
-#include "cmd/node/client_server.hpp"
+#include "cmd/node/cluster/background_task.hpp"
 #include "cmd/node/cluster/open_store.hpp"
 #include "cmd/node/cluster/peer_query.hpp"
 #include "cmd/node/options/options.hpp"
-#include "cmd/node/shutdown.hpp"
+#include "cmd/node/serving/client_server.hpp"
+#include "cmd/node/serving/shutdown.hpp"
 #include "core/replica/replica.hpp"
 #include "net/peers/network_thread.hpp"
 

@@ -1,4 +1,4 @@
-#include "cmd/node/heap_maintainer.hpp"
+#include "cmd/node/storage/heap_maintainer.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -1,4 +1,4 @@
-#include "cmd/node/auth.hpp"
+#include "cmd/node/serving/auth.hpp"
 
 #include "cmd/cli/logging/log.hpp"
 #include "core/kv/command.hpp"

@@ -1,4 +1,4 @@
-#include "cmd/node/client_server.hpp"
+#include "cmd/node/serving/client_server.hpp"
 
 #include "cmd/cli/logging/log.hpp"
 #include "cmd/node/monitoring/request_log.hpp"

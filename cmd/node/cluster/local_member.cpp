@@ -1,4 +1,4 @@
-#include "cmd/node/local_member.hpp"
+#include "cmd/node/cluster/local_member.hpp"
 
 #include "cmd/cli/logging/log.hpp"
 #include "cmd/node/cluster/formation_settings.hpp"

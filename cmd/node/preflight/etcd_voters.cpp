@@ -1,4 +1,4 @@
-#include "cmd/node/etcd_voters.hpp"
+#include "cmd/node/preflight/etcd_voters.hpp"
 
 #include "cmd/node/cluster/peer_query.hpp"
 #include "cmd/node/options/certificates.hpp"
