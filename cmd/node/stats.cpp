@@ -3,7 +3,7 @@
 #include "cmd/cli/system_info.hpp"
 #include "cmd/node/monitoring/metrics.hpp"
 #include "cmd/node/node.hpp"
-#include "core/replica/write_throttle.hpp"
+#include "core/replica/writes/write_throttle.hpp"
 #include "net/loop/clock.hpp"
 
 #include <algorithm>

@@ -97,8 +97,8 @@ struct CompactHistory {
 };
 
 // A command that records how long leases have gone without a keep-alive, so that the next leader
-// can continue the countdown (core/replica/lease_countdown.hpp). Times are on the lease clock,
-// which runs only while a leader is in contact with a quorum (Leases::clock()).
+// can continue the countdown (core/replica/leases/lease_countdown.hpp). Times are on the lease
+// clock, which runs only while a leader is in contact with a quorum (Leases::clock()).
 struct LeaseCheckpoint {
   Duration clock{};  // The lease clock when the checkpoint was taken.
   Index as_of{};     // The leader's applied index; leases granted after it are not changed.

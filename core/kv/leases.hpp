@@ -16,7 +16,7 @@ namespace graftd::kv {
 
 // The replicated state of a lease. Its keys are deleted in one revision when the lease is revoked
 // or expires. Only the leader knows exactly how much time is left
-// (core/replica/lease_countdown.hpp).
+// (core/replica/leases/lease_countdown.hpp).
 struct Lease {
   Duration ttl;         // The granted time to live.
   Index grant_index{};  // The log entry that granted the lease; 0 if it came from a backup.
@@ -36,8 +36,8 @@ bool has_only_keys_in(const Lease& lease, const std::vector<KeyRange>& ranges);
 Duration read_lease_duration(ByteReader& in);
 
 // The leases of a store, which are part of the replicated state. This class only records them: the
-// leader counts down their TTLs (core/replica/lessor.hpp), and StateMachine deletes their keys. Not
-// thread-safe.
+// leader counts down their TTLs (core/replica/leases/lessor.hpp), and StateMachine deletes their
+// keys. Not thread-safe.
 class Leases {
  public:
   // The number of leases that users other than administrators share. It affects the replicated

@@ -217,7 +217,7 @@ struct JoinRequest {
 };
 
 // Reserves a place for a new member, or updates, promotes or removes a member. The rules are in
-// core/replica/member_change.hpp. The response is an AppliedResponse or an Error.
+// core/replica/membership/member_change.hpp. The response is an AppliedResponse or an Error.
 struct MemberChangeRequest {
   // The values are part of the peer protocol.
   enum class Action : std::uint8_t { add_voter, add_learner, update, promote, remove };

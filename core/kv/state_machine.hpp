@@ -58,8 +58,9 @@
 //
 // Leases (leases.hpp). A lease has a TTL and a set of attached keys. Transactions grant and revoke
 // leases, and revoking deletes the keys in one revision. Only the leader counts down
-// (core/replica/lessor.hpp). It proposes a revocation when a lease expires, and checkpoints so that
-// the next leader can continue the countdown. A keep-alive normally writes nothing to the log.
+// (core/replica/leases/lessor.hpp). It proposes a revocation when a lease expires, and checkpoints
+// so that the next leader can continue the countdown. A keep-alive normally writes nothing to the
+// log.
 //
 // Users and roles (auth_record.hpp). They are one opaque record beside the keys, with a revision
 // counter of its own. A SetAuth command replaces the record.

@@ -9,8 +9,8 @@ namespace graftd::raft {
 // The write rate of a server that needs no backpressure. See Raft::set_write_rate().
 constexpr std::uint64_t unlimited_rate = ~std::uint64_t{0};
 
-// The timeouts and limits of the Raft protocol. replica::Options (core/replica/options.hpp) adds
-// those of the key-value store. The simulator draws both from its seed.
+// The timeouts and limits of the Raft protocol. replica::Options (core/replica/base/options.hpp)
+// adds those of the key-value store. The simulator draws both from its seed.
 struct Options {
   // The election timer fires after a random time between this and twice this (thesis §3.4). A
   // follower rejects vote requests for this long after its last contact with the leader, and a

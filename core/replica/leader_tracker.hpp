@@ -1,8 +1,8 @@
 #pragma once
 
 #include "core/raft/raft.hpp"
-#include "core/replica/effects.hpp"
-#include "core/replica/options.hpp"
+#include "core/replica/base/effects.hpp"
+#include "core/replica/base/options.hpp"
 
 #include <cstdint>
 #include <optional>

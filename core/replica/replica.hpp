@@ -1,7 +1,7 @@
 #pragma once
 
-#include "core/replica/effects.hpp"
-#include "core/replica/options.hpp"
+#include "core/replica/base/effects.hpp"
+#include "core/replica/base/options.hpp"
 
 #include <memory>
 #include <vector>

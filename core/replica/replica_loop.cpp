@@ -1,7 +1,7 @@
 #include "core/replica/replica_loop.hpp"
 
 #include "core/ensure.hpp"
-#include "core/replica/errors.hpp"
+#include "core/replica/base/errors.hpp"
 
 #include <algorithm>
 #include <utility>

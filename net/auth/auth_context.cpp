@@ -4,7 +4,7 @@
 #include "core/ensure.hpp"
 #include "core/entry.hpp"
 #include "core/overloaded.hpp"
-#include "core/replica/request_traits.hpp"
+#include "core/replica/requests/request_traits.hpp"
 #include "net/auth/password_hash.hpp"
 
 #include <fmt/core.h>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "core/replica/effects.hpp"
+#include "core/replica/base/effects.hpp"
 #include "net/auth/auth_service.hpp"
 #include "net/clients/client_budget.hpp"
 

@@ -1,6 +1,6 @@
 #include "net/etcd/cluster.hpp"
 
-#include "core/replica/member_change.hpp"
+#include "core/replica/membership/member_change.hpp"
 
 #include <algorithm>
 #include <array>

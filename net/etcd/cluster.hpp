@@ -3,7 +3,7 @@
 #include "net/etcd/handler.hpp"
 
 // etcd's Cluster service, and MoveLeader. The leader decides on each change by the rules in
-// core/replica/member_change.hpp, and the response lists the members after the change.
+// core/replica/membership/member_change.hpp, and the response lists the members after the change.
 
 namespace graftd::etcd {
 

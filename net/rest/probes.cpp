@@ -2,8 +2,8 @@
 
 #include "core/kv/alarms.hpp"
 #include "core/kv/request.hpp"
-#include "core/replica/effects.hpp"
-#include "core/replica/errors.hpp"
+#include "core/replica/base/effects.hpp"
+#include "core/replica/base/errors.hpp"
 #include "net/encoding/json_text.hpp"
 #include "net/rest/responses.hpp"
 

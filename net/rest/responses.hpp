@@ -1,6 +1,6 @@
 #pragma once
 
-#include "core/replica/effects.hpp"
+#include "core/replica/base/effects.hpp"
 #include "core/types.hpp"
 #include "net/http/message.hpp"
 #include "net/rest/routes.hpp"

@@ -1,8 +1,8 @@
 #pragma once
 
 #include "core/kv/request.hpp"
-#include "core/replica/effects.hpp"
-#include "core/replica/options.hpp"
+#include "core/replica/base/effects.hpp"
+#include "core/replica/base/options.hpp"
 #include "core/types.hpp"
 #include "net/auth/required_permission.hpp"
 #include "net/http/message.hpp"

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "core/replica/options.hpp"
+#include "core/replica/base/options.hpp"
 #include "net/clients/client_budget.hpp"
 
 #include <cstddef>

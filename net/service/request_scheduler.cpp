@@ -1,7 +1,7 @@
 #include "net/service/request_scheduler.hpp"
 
 #include "core/kv/read_view.hpp"
-#include "core/replica/request_traits.hpp"
+#include "core/replica/requests/request_traits.hpp"
 
 #include <algorithm>
 #include <memory>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "core/replica/effects.hpp"
+#include "core/replica/base/effects.hpp"
 #include "core/types.hpp"
 
 #include <functional>

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "core/replica/effects.hpp"
-#include "core/replica/watch_index.hpp"
+#include "core/replica/base/effects.hpp"
+#include "core/replica/watches/watch_index.hpp"
 #include "net/auth/authorizer.hpp"
 #include "net/clients/round_robin.hpp"
 #include "net/service/encoded_events.hpp"

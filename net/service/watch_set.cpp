@@ -1,7 +1,7 @@
 #include "net/service/watch_set.hpp"
 
 #include "core/ensure.hpp"
-#include "core/replica/errors.hpp"
+#include "core/replica/base/errors.hpp"
 
 #include <fmt/core.h>
 

@@ -2,7 +2,7 @@
 
 #include "core/ensure.hpp"
 #include "core/kv/freed_value.hpp"
-#include "core/replica/options.hpp"
+#include "core/replica/base/options.hpp"
 #include "store/etcd/fence.hpp"
 #include "store/etcd/row_name.hpp"
 #include "store/etcd/wal.hpp"

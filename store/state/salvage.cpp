@@ -2,7 +2,7 @@
 
 #include "core/json_writer.hpp"
 #include "core/kv/freed_value.hpp"
-#include "core/replica/applied_state.hpp"
+#include "core/replica/base/applied_state.hpp"
 #include "store/log/files.hpp"
 #include "store/log/wal_check.hpp"
 #include "store/state/recovery.hpp"

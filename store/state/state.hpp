@@ -1,6 +1,6 @@
 #pragma once
 
-#include "core/replica/effects.hpp"
+#include "core/replica/base/effects.hpp"
 #include "store/data_directory.hpp"
 #include "store/log/log.hpp"
 #include "store/state/value_files.hpp"

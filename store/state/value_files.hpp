@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/kv/value.hpp"
-#include "core/replica/effects.hpp"
+#include "core/replica/base/effects.hpp"
 #include "store/file.hpp"
 #include "store/sqlite.hpp"
 #include "store/throttled_vfs.hpp"

@@ -3,7 +3,7 @@
 
 #include "core/ensure.hpp"
 #include "core/raft/message.hpp"
-#include "core/replica/payloads.hpp"
+#include "core/replica/base/payloads.hpp"
 #include "net/peers/frame.hpp"
 #include "test/fuzz/fuzz.hpp"
 

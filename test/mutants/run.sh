@@ -110,9 +110,9 @@ fi
 # Precompile the headers that most files in core/ include.
 cat >"$work_dir/core.hpp" <<'END'
 #include "core/raft/raft.hpp"
-#include "core/replica/applied_state.hpp"
-#include "core/replica/effects.hpp"
-#include "core/replica/pending_requests.hpp"
+#include "core/replica/base/applied_state.hpp"
+#include "core/replica/base/effects.hpp"
+#include "core/replica/requests/pending_requests.hpp"
 #include <algorithm>
 END
 "$cxx" -std=c++20 -O1 -I "$source_dir" -x c++-header "$work_dir/core.hpp" \

@@ -1,7 +1,7 @@
 #include "viz/sim/checker.hpp"
 
 #include "core/raft/progress.hpp"
-#include "core/replica/payloads.hpp"
+#include "core/replica/base/payloads.hpp"
 #include "viz/sim/describe.hpp"
 #include "viz/sim/violation.hpp"
 

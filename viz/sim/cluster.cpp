@@ -1,7 +1,7 @@
 #include "viz/sim/cluster.hpp"
 
 #include "core/raft/message.hpp"
-#include "core/replica/payloads.hpp"
+#include "core/replica/base/payloads.hpp"
 #include "viz/sim/describe.hpp"
 #include "viz/sim/network.hpp"
 #include "viz/sim/violation.hpp"

@@ -2,7 +2,7 @@
 
 #include "core/kv/command.hpp"
 #include "core/overloaded.hpp"
-#include "core/replica/payloads.hpp"
+#include "core/replica/base/payloads.hpp"
 
 #include <fmt/core.h>
 

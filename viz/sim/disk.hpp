@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/kv/command.hpp"
-#include "core/replica/effects.hpp"
+#include "core/replica/base/effects.hpp"
 #include "core/replica/replica.hpp"
 #include "viz/sim/coverage.hpp"
 

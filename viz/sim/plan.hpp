@@ -1,6 +1,6 @@
 #pragma once
 
-#include "core/replica/options.hpp"
+#include "core/replica/base/options.hpp"
 #include "viz/sim/node.hpp"
 
 #include <array>

@@ -2,7 +2,7 @@
 
 #include "cmd/cli/logging/log_line.hpp"
 #include "core/configuration.hpp"
-#include "core/replica/effects.hpp"
+#include "core/replica/base/effects.hpp"
 #include "core/types.hpp"
 
 #include <map>

@@ -2,7 +2,7 @@
 
 #include "cmd/node/log/rate_limiter.hpp"
 #include "core/event/event.hpp"
-#include "core/replica/effects.hpp"
+#include "core/replica/base/effects.hpp"
 #include "net/peers/network.hpp"
 
 #include <cstddef>

@@ -1,6 +1,6 @@
 #include "cmd/node/monitoring/request_stats.hpp"
 
-#include "core/replica/request_traits.hpp"
+#include "core/replica/requests/request_traits.hpp"
 
 #include <variant>
 

@@ -5,7 +5,7 @@
 #include "cmd/node/options/memory_limit.hpp"
 #include "cmd/node/options/policy.hpp"
 #include "core/host_port.hpp"
-#include "core/replica/options.hpp"
+#include "core/replica/base/options.hpp"
 #include "core/types.hpp"
 #include "net/auth/access_rules.hpp"
 #include "net/auth/password_hash.hpp"

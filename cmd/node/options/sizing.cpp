@@ -2,7 +2,7 @@
 
 #include "cmd/cli/flag_values.hpp"
 #include "core/kv/quota.hpp"
-#include "core/replica/write_throttle.hpp"
+#include "core/replica/writes/write_throttle.hpp"
 
 #include <fmt/core.h>
 

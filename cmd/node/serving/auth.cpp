@@ -2,7 +2,7 @@
 
 #include "cmd/cli/logging/log.hpp"
 #include "core/kv/command.hpp"
-#include "core/replica/trace/auto_trace.hpp"
+#include "core/replica/auto_trace.hpp"
 #include "net/loop/clock.hpp"
 
 #include <fmt/core.h>

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/kv/snapshot.hpp"
-#include "core/replica/effects.hpp"
+#include "core/replica/base/effects.hpp"
 #include "core/types.hpp"
 #include "net/loop/worker.hpp"
 #include "store/state/state.hpp"

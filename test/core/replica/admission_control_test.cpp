@@ -1,4 +1,4 @@
-#include "core/replica/admission_control.hpp"
+#include "core/replica/requests/admission_control.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "core/replica/applied_state.hpp"
+#include "core/replica/base/applied_state.hpp"
 
 #include "test/core/replica/member_fixture.hpp"
 

@@ -1,6 +1,6 @@
-#include "core/replica/auto_compactor.hpp"
+#include "core/replica/quota/auto_compactor.hpp"
 
-#include "core/replica/quota_monitor.hpp"
+#include "core/replica/quota/quota_monitor.hpp"
 #include "test/core/replica/member_fixture.hpp"
 
 #include <doctest/doctest.h>

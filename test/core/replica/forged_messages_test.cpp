@@ -1,5 +1,5 @@
 #include "core/kv/command.hpp"
-#include "core/replica/payloads.hpp"
+#include "core/replica/base/payloads.hpp"
 #include "test/core/replica/server.hpp"
 
 #include <doctest/doctest.h>

@@ -1,4 +1,4 @@
-#include "core/replica/forward_deduplicator.hpp"
+#include "core/replica/writes/forward_deduplicator.hpp"
 
 #include <doctest/doctest.h>
 

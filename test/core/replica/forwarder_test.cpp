@@ -1,4 +1,4 @@
-#include "core/replica/forwarder.hpp"
+#include "core/replica/writes/forwarder.hpp"
 
 #include "test/core/replica/member_fixture.hpp"
 

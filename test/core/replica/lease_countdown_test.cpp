@@ -1,4 +1,4 @@
-#include "core/replica/lease_countdown.hpp"
+#include "core/replica/leases/lease_countdown.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "core/replica/lessor.hpp"
+#include "core/replica/leases/lessor.hpp"
 
 #include "test/core/replica/member_fixture.hpp"
 

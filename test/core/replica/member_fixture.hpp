@@ -1,8 +1,8 @@
 #pragma once
 
-#include "core/replica/options.hpp"
-#include "core/replica/proposer.hpp"
-#include "core/replica/request_tracer.hpp"
+#include "core/replica/base/options.hpp"
+#include "core/replica/requests/request_tracer.hpp"
+#include "core/replica/writes/proposer.hpp"
 #include "test/core/replica/server.hpp"
 
 #include <optional>

@@ -1,6 +1,6 @@
-#include "core/replica/membership_controller.hpp"
+#include "core/replica/membership/membership_controller.hpp"
 
-#include "core/replica/member_change.hpp"
+#include "core/replica/membership/member_change.hpp"
 #include "test/core/replica/member_fixture.hpp"
 
 #include <doctest/doctest.h>

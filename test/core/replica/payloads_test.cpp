@@ -1,4 +1,4 @@
-#include "core/replica/payloads.hpp"
+#include "core/replica/base/payloads.hpp"
 
 #include "core/bytes.hpp"
 #include "core/kv/command.hpp"

@@ -1,4 +1,4 @@
-#include "core/replica/pending_requests.hpp"
+#include "core/replica/requests/pending_requests.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "core/replica/proposer.hpp"
+#include "core/replica/writes/proposer.hpp"
 
 #include "test/core/replica/member_fixture.hpp"
 

@@ -1,4 +1,4 @@
-#include "core/replica/read_service.hpp"
+#include "core/replica/reads/read_service.hpp"
 #include "test/core/replica/member_fixture.hpp"
 
 #include <doctest/doctest.h>

@@ -1,4 +1,4 @@
-#include "core/replica/read_views.hpp"
+#include "core/replica/reads/read_views.hpp"
 
 #include "test/core/replica/member_fixture.hpp"
 

@@ -1,4 +1,4 @@
-#include "core/replica/request_tracer.hpp"
+#include "core/replica/requests/request_tracer.hpp"
 
 #include "test/core/replica/member_fixture.hpp"
 

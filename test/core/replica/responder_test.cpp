@@ -1,4 +1,4 @@
-#include "core/replica/responder.hpp"
+#include "core/replica/requests/responder.hpp"
 
 #include "test/core/replica/member_fixture.hpp"
 

@@ -1,4 +1,4 @@
-#include "core/replica/snapshot_manager.hpp"
+#include "core/replica/snapshots/snapshot_manager.hpp"
 
 #include "test/core/replica/member_fixture.hpp"
 

@@ -1,4 +1,4 @@
-#include "core/replica/snapshot_sender.hpp"
+#include "core/replica/snapshots/snapshot_sender.hpp"
 
 #include "test/core/replica/member_fixture.hpp"
 

@@ -1,4 +1,4 @@
-#include "core/replica/membership_controller.hpp"
+#include "core/replica/membership/membership_controller.hpp"
 #include "test/core/replica/member_fixture.hpp"
 
 #include <doctest/doctest.h>

@@ -1,4 +1,4 @@
-#include "core/replica/watch_hub.hpp"
+#include "core/replica/watches/watch_hub.hpp"
 
 #include "test/core/replica/member_fixture.hpp"
 

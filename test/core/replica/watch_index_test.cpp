@@ -1,4 +1,4 @@
-#include "core/replica/watch_index.hpp"
+#include "core/replica/watches/watch_index.hpp"
 
 #include "core/random.hpp"
 

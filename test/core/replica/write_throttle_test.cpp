@@ -1,4 +1,4 @@
-#include "core/replica/write_throttle.hpp"
+#include "core/replica/writes/write_throttle.hpp"
 
 #include "test/core/replica/member_fixture.hpp"
 

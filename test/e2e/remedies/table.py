@@ -216,7 +216,7 @@ NOT_REMEDIES = {
     "A test tool speaks of its own faults and keys.": [
         "cmd/chaos/", "viz/sim/", "cmd/client/bench.cpp", "net/rest/chaos.cpp"],
     "The caller is asked to make its own request smaller.": [
-        "core/replica/admission_control.cpp: delete some of them", "core/replica/errors.cpp: fewer overlapping ranges"],
+        "core/replica/requests/admission_control.cpp: delete some of them", "core/replica/base/errors.cpp: fewer overlapping ranges"],
     "The text concerns only Consul, Nomad, Vault or etcd.": [
         "viz/explain/catalog.cpp: |", "viz/explain: If it was reinstalled"],
     "The word is part of a statement or a name, and not of an instruction.": [

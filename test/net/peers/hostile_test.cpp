@@ -1,5 +1,5 @@
 #include "core/random.hpp"
-#include "core/replica/payloads.hpp"
+#include "core/replica/base/payloads.hpp"
 #include "net/peers/network.hpp"
 #include "net/peers/stream.hpp"
 #include "test/net/peers/fixture.hpp"

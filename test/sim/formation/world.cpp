@@ -1,6 +1,6 @@
 #include "test/sim/formation/world.hpp"
 
-#include "core/replica/payloads.hpp"
+#include "core/replica/base/payloads.hpp"
 #include "viz/sim/network.hpp"
 #include "viz/sim/violation.hpp"
 

@@ -1,6 +1,6 @@
 #include "test/sim/search/administrator.hpp"
 
-#include "core/replica/member_change.hpp"
+#include "core/replica/membership/member_change.hpp"
 
 #include <fmt/core.h>
 

@@ -1,7 +1,7 @@
 #include "test/sim/search/clients.hpp"
 
 #include "core/overloaded.hpp"
-#include "core/replica/request_traits.hpp"
+#include "core/replica/requests/request_traits.hpp"
 #include "viz/sim/violation.hpp"
 
 #include <fmt/core.h>

@@ -1,6 +1,6 @@
 #include "test/sim/search/forged_messages.hpp"
 
-#include "core/replica/payloads.hpp"
+#include "core/replica/base/payloads.hpp"
 
 #include <array>
 #include <limits>

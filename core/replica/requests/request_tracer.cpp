@@ -1,0 +1,216 @@
+#include "core/replica/requests/request_tracer.hpp"
+
+#include "core/kv/command.hpp"
+#include "core/overloaded.hpp"
+#include "core/replica/requests/request_traits.hpp"
+
+#include <algorithm>
+#include <optional>
+#include <span>
+#include <utility>
+
+namespace graftd::replica {
+
+namespace {
+
+constexpr std::size_t traced_keys_max = 16;
+constexpr std::size_t traced_value_bytes_max = 128;
+
+std::span<const kv::WatchEvent> traced_events(const std::vector<kv::WatchEvent>& events) {
+  return {events.data(), std::min(events.size(), traced_keys_max)};
+}
+
+// A trace is not worth a disk read, so it omits a value that has left the memory.
+std::string preview_of(kv::Value value) {
+  return std::string(value.load_if_resident() ? value.view().substr(0, traced_value_bytes_max)
+                                              : "");
+}
+
+event::WrittenKey to_written_key(const kv::WatchEvent& event) {
+  event::WrittenKey key{.key = event.key.str()};
+  if (event.current) {
+    key.value = preview_of(event.current->value);
+    key.value_bytes = event.current->value.size();
+    key.lease = event.current->metadata.lease;
+  } else {
+    key.deleted = true;
+  }
+  return key;
+}
+
+// Adds the leases that the transaction granted and revoked to the event.
+void add_lease_changes(event::TxnApply& traced,
+                       const Entry& entry,
+                       const kv::TxnResult& txn_result) {
+  const std::optional<kv::Command> command = kv::decode_command(entry.payload);
+  const kv::Txn* txn = command ? kv::find_txn(*command) : nullptr;
+  if (txn == nullptr) {
+    return;
+  }
+  for (const kv::Operation& operation : txn_result.succeeded ? txn->then_ops : txn->else_ops) {
+    if (const auto* revoke = std::get_if<kv::RevokeLeaseOp>(&operation)) {
+      traced.revoked_leases.push_back(revoke->id);
+    }
+  }
+  for (const kv::OperationResult& result : txn_result.results) {
+    if (const auto* grant = std::get_if<kv::GrantLeaseResult>(&result)) {
+      traced.granted_leases.emplace_back(grant->id, grant->ttl);
+    }
+  }
+}
+
+// The maximum number of bytes of a value that a summary includes. The log hash covers all bytes.
+constexpr std::size_t value_preview_bytes = 128;
+
+void describe(const kv::Noop&, event::EntrySummary& summary) { summary.op = "noop"; }
+
+void describe(const kv::ChangeConfiguration&, event::EntrySummary& summary) {
+  summary.op = "config";
+}
+
+void describe(const kv::Put& put, event::EntrySummary& summary) {
+  summary.op = "put";
+  if (!put.pairs.empty()) {
+    summary.key = put.pairs.front().key;
+    summary.value = put.pairs.front().value.view().substr(0, value_preview_bytes);
+    summary.value_bytes = put.pairs.front().value.size();
+  }
+}
+
+void describe(const kv::Delete& del, event::EntrySummary& summary) {
+  summary.op = "del";
+  summary.key = del.key;
+}
+
+// The keys that a transaction writes are known only when it is applied.
+void describe(const kv::Txn&, event::EntrySummary& summary) { summary.op = "txn"; }
+
+void describe(const kv::SessionWrite& session_write, event::EntrySummary& summary) {
+  std::visit([&](const auto& write) { describe(write, summary); }, session_write.write);
+}
+
+void describe(const kv::OpenSession&, event::EntrySummary& summary) { summary.op = "open-session"; }
+
+void describe(const kv::CompactHistory&, event::EntrySummary& summary) { summary.op = "compact"; }
+
+void describe(const kv::LeaseCheckpoint&, event::EntrySummary& summary) {
+  summary.op = "lease-checkpoint";
+}
+
+void describe(const kv::SetAlarm&, event::EntrySummary& summary) { summary.op = "alarm"; }
+
+void describe(const kv::SetAuth&, event::EntrySummary& summary) { summary.op = "set-auth"; }
+
+void describe(const kv::BumpRevision&, event::EntrySummary& summary) {
+  summary.op = "bump-revision";
+}
+
+}  // namespace
+
+void RequestTracer::trace_txn(event::Context& ctx,
+                              const Entry& entry,
+                              Revision old_revision,
+                              const kv::TxnResponse& response,
+                              const kv::StateMachine& store) {
+  if (!recorder_.is_full_trace()) {
+    return;
+  }
+  event::TxnApply traced{.index = entry.index,
+                         .log_hash = entry.log_hash,
+                         .revision = response.revision,
+                         .succeeded = response.result.succeeded};
+  add_lease_changes(traced, entry, response.result);
+  if (response.revision > old_revision) {
+    const kv::History& history = store.history();
+    traced.keys_changed = history.size() - history.index_of(response.revision);
+    const std::optional<kv::WatchBatch> part =
+        store.watch_events_part({}, response.revision, false, 0);
+    const kv::WatchBatch changes = part ? *part : store.watch_events({}, response.revision, false);
+    for (const kv::WatchEvent& event : traced_events(changes.events)) {
+      traced.keys.push_back(to_written_key(event));
+    }
+  }
+  recorder_.record(ctx, std::move(traced));
+}
+
+void RequestTracer::trace_request(event::Context& ctx, const PendingRequest& request) {
+  if (!recorder_.is_full_trace()) {
+    return;
+  }
+  event::ClientRequest traced{.op = request.op_id, .kind = traits_of(request.request).name};
+  if (const auto* get = std::get_if<kv::GetRequest>(&request.request)) {
+    traced.key = get->key;
+    traced.consistency = get->consistency == kv::ReadConsistency::local ? "local" : "linearizable";
+  } else if (const auto* put = std::get_if<kv::PutRequest>(&request.request);
+             put != nullptr && !put->pairs.empty()) {
+    traced.key = put->pairs.front().key;
+    traced.value = put->pairs.front().value.view().substr(0, traced_value_bytes_max);
+    traced.value_bytes = put->pairs.front().value.size();
+  } else if (const auto* del = std::get_if<kv::DeleteRequest>(&request.request)) {
+    traced.key = del->key;
+  } else if (const auto* watch = std::get_if<kv::WatchRequest>(&request.request)) {
+    traced.key = watch->range.from;
+  } else if (const auto* keep_alive = std::get_if<kv::KeepAliveRequest>(&request.request)) {
+    traced.lease = keep_alive->leases.front();
+  }
+  recorder_.record_as_cause(ctx, std::move(traced));
+}
+
+void RequestTracer::trace_response(event::Context& ctx,
+                                   const PendingRequest& request,
+                                   const kv::Response& response) {
+  if (!recorder_.is_full_trace()) {
+    return;
+  }
+  event::ClientResponse traced{.op = request.op_id,
+                               .us = (ctx.now.mono - request.received_at).count()};
+  // Consumers count writes by their index, so other responses carry none. Membership changes are
+  // reported by event::ConfigurationChange.
+  const bool is_write_request = is_write(request.request);
+  std::visit(Overloaded{
+                 [&](const kv::AppliedResponse& applied) {
+                   traced.status = "ok";
+                   traced.index = is_write_request ? applied.index : Index{};
+                 },
+                 [&](const kv::GetResponse& get_response) {
+                   traced.status = "ok";
+                   // The response to a GetAuthRequest is secret.
+                   if (traits_of(request.request).subject == Subject::keys) {
+                     traced.index = {get_response.mod_revision.value};
+                     traced.value = preview_of(get_response.value);
+                   }
+                 },
+                 [&](const kv::TxnResponse& txn) {
+                   traced.status = txn.result.succeeded ? "ok" : "else";
+                   traced.index = is_write_request ? txn.index : Index{};
+                 },
+                 [&](const kv::WatchResponse& watch) {
+                   traced.status = "ok";
+                   for (const kv::WatchEvent& event : traced_events(watch.batch.events)) {
+                     traced.watch_events.push_back({event.key.str(), event.revision});
+                   }
+                 },
+                 [&](const kv::KeepAliveResponse& keep_alive) {
+                   traced.status = keep_alive.renewals.front().ttl != Duration{} ? "ok" : "missing";
+                 },
+                 [&](const kv::NotFound&) { traced.status = "missing"; },
+                 [&](const kv::Error&) { traced.status = "refused"; },
+                 [&](const kv::UnknownOutcome&) { traced.status = "unknown"; },
+                 [&](const auto&) { traced.status = "ok"; },
+             },
+             response);
+  recorder_.record(ctx, std::move(traced));
+}
+
+event::EntrySummary summarize_entry(const Entry& entry) {
+  event::EntrySummary summary{.index = entry.index, .term = entry.term, .log_hash = entry.log_hash};
+  const std::optional<kv::Command> command = kv::decode_command(entry.payload);
+  if (!command) {
+    summary.op = "unreadable";
+  } else {
+    std::visit([&](const auto& alternative) { describe(alternative, summary); }, *command);
+  }
+  return summary;
+}
+
+}  // namespace graftd::replica
