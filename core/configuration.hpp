@@ -29,7 +29,7 @@ struct Member {
   // (core/raft/incarnations.cpp).
   Incarnation min_incarnation{};
   // The memory that the member has for data, or 0 if it is not known yet. The smallest one applies
-  // to the whole cluster (core/kv/quota.hpp).
+  // to the whole cluster (core/kv/quota/quota.hpp).
   std::uint64_t quota_bytes = 0;
   // If not 0, the member asks for etcd's quota rules, with this limit on the encoded size.
   std::uint64_t strict_quota_bytes = 0;

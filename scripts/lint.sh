@@ -85,7 +85,7 @@ check_core_determinism() {
   code_rule '#include <(thread|mutex|shared_mutex|condition_variable|future)>|std::(thread|jthread|mutex)' \
     'core/ must not use threads or locks' "${files[@]}"
   # SharedBytes and kv::Value have an atomic reference count, like std::shared_ptr.
-  mapfile -t files < <(matching '^core/.*\.(cpp|hpp)$' | grep -vxE 'core/(shared_bytes|kv/value)\.hpp')
+  mapfile -t files < <(matching '^core/.*\.(cpp|hpp)$' | grep -vxE 'core/(shared_bytes|kv/mvcc/value)\.hpp')
   code_rule '#include <atomic>|std::atomic' 'core/ must not use atomics' "${files[@]}"
 }
 

@@ -9,7 +9,7 @@
 #include "cmd/node/options/flags.hpp"
 #include "cmd/node/options/limits.hpp"
 #include "cmd/node/options/sizing.hpp"
-#include "core/kv/quota.hpp"
+#include "core/kv/quota/quota.hpp"
 #include "net/auth/access_rules.hpp"
 #include "net/tls/files.hpp"
 #include "store/data_directory.hpp"

@@ -2,7 +2,7 @@
 
 #include "core/bytes.hpp"
 #include "core/kv/command.hpp"
-#include "core/kv/quota.hpp"
+#include "core/kv/quota/quota.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -5,8 +5,8 @@
 #include "core/entry.hpp"
 #include "core/kv/auth_guard.hpp"
 #include "core/kv/auth_record.hpp"
-#include "core/kv/key_map.hpp"
-#include "core/kv/quota.hpp"
+#include "core/kv/mvcc/key_map.hpp"
+#include "core/kv/quota/quota.hpp"
 #include "core/kv/transaction.hpp"
 #include "core/types.hpp"
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "core/kv/key_version.hpp"
+#include "core/kv/mvcc/key_version.hpp"
 #include "core/kv/state_machine.hpp"
 
 #include <cstdint>

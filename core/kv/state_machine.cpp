@@ -3,7 +3,7 @@
 #include "core/ensure.hpp"
 #include "core/kv/command.hpp"
 #include "core/kv/deferred_reads.hpp"
-#include "core/kv/freed_value.hpp"
+#include "core/kv/mvcc/freed_value.hpp"
 #include "core/kv/txn_apply.hpp"
 
 #include <utility>
@@ -357,6 +357,17 @@ KeyValueMap SnapshotView::next(const StateMachine& store, std::uint64_t bytes_ma
   }
   finished_ = true;
   return chunk;
+}
+
+void load_predecessor(StateMachine& store, const KeyVersion& change) {
+  const VersionedValue* old = store.find(change.key);
+  if (old != nullptr && old->mod_revision == change.revision()) {
+    return;
+  }
+  const std::uint64_t version = change.deleted ? 1 : change.versioned.metadata.version - 1;
+  VersionedValue placeholder{{}, change.revision().prev(), {.version = version}};
+  replace_with_placeholder(placeholder);
+  store.load_compacted({change.key, std::move(placeholder), version == 0});
 }
 
 }  // namespace graftd::kv

@@ -3,11 +3,11 @@
 #include "core/entry.hpp"
 #include "core/kv/auth_record.hpp"
 #include "core/kv/command.hpp"
-#include "core/kv/history.hpp"
-#include "core/kv/key_map.hpp"
-#include "core/kv/key_version.hpp"
 #include "core/kv/leases.hpp"
-#include "core/kv/quota.hpp"
+#include "core/kv/mvcc/history.hpp"
+#include "core/kv/mvcc/key_map.hpp"
+#include "core/kv/mvcc/key_version.hpp"
+#include "core/kv/quota/quota.hpp"
 #include "core/kv/transaction.hpp"
 
 #include <cstdint>
@@ -443,5 +443,9 @@ class StateMachine {
 
 // Returns `key` as an ASCII JSON string, for messages.
 std::string quote_key(std::string_view key);
+
+// Loads a placeholder for the value that `change` replaced, for a source that lacks that value.
+// Call it before StateMachine::load_change() for a change of the compacted revision.
+void load_predecessor(StateMachine& store, const KeyVersion& change);
 
 }  // namespace graftd::kv

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "core/kv/value.hpp"
+#include "core/kv/mvcc/value.hpp"
 
 #include <algorithm>
 #include <cstddef>

@@ -1,6 +1,6 @@
 #include "net/etcd/maintenance.hpp"
 
-#include "core/kv/alarms.hpp"
+#include "core/kv/quota/alarms.hpp"
 #include "net/service/etcd_version.hpp"
 
 #include <fmt/core.h>

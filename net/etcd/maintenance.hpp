@@ -11,7 +11,7 @@ namespace graftd::etcd {
 void handle_status(ServiceContext& context,
                    const etcdserverpb::StatusRequest& request,
                    const Responder<etcdserverpb::StatusResponse>& respond);
-// Handles Maintenance.Alarm: lists, raises or disarms alarms (core/kv/alarms.hpp).
+// Handles Maintenance.Alarm: lists, raises or disarms alarms (core/kv/quota/alarms.hpp).
 // Raising and disarming require the admin permission.
 void handle_alarm(ServiceContext& context,
                   const etcdserverpb::AlarmRequest& request,

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "core/kv/key_version.hpp"
+#include "core/kv/mvcc/key_version.hpp"
 #include "net/clients/activity.hpp"
 #include "net/rest/route_request.hpp"
 

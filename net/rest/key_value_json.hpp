@@ -1,6 +1,6 @@
 #pragma once
 
-#include "core/kv/key_map.hpp"
+#include "core/kv/mvcc/key_map.hpp"
 
 #include <cstddef>
 #include <string>

@@ -1,6 +1,6 @@
 #include "net/rest/probes.hpp"
 
-#include "core/kv/alarms.hpp"
+#include "core/kv/quota/alarms.hpp"
 #include "core/kv/request.hpp"
 #include "core/replica/base/effects.hpp"
 #include "core/replica/base/errors.hpp"

@@ -2,7 +2,7 @@
 
 #include "core/ensure.hpp"
 #include "core/json_writer.hpp"
-#include "core/kv/quota.hpp"
+#include "core/kv/quota/quota.hpp"
 #include "store/etcd/bolt_writer.hpp"
 #include "store/etcd/row_name.hpp"
 

@@ -1,7 +1,7 @@
 #include "store/etcd/snapshot_file.hpp"
 
 #include "core/ensure.hpp"
-#include "core/kv/freed_value.hpp"
+#include "core/kv/mvcc/freed_value.hpp"
 #include "core/replica/base/options.hpp"
 #include "store/etcd/fence.hpp"
 #include "store/etcd/row_name.hpp"

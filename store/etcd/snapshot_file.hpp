@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/configuration.hpp"
-#include "core/kv/key_version.hpp"
+#include "core/kv/mvcc/key_version.hpp"
 #include "core/kv/state_machine.hpp"
 #include "store/etcd/bolt_file.hpp"
 #include "store/etcd/users.hpp"

@@ -1,8 +1,8 @@
 #pragma once
 
 #include "core/configuration.hpp"
-#include "core/kv/alarms.hpp"
 #include "core/kv/auth_record.hpp"
+#include "core/kv/quota/alarms.hpp"
 #include "core/kv/transaction.hpp"
 #include "store/etcd/bolt_writer.hpp"
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "core/kv/key_version.hpp"
+#include "core/kv/mvcc/key_version.hpp"
 #include "store/state/tables.hpp"
 #include "store/state/value_files.hpp"
 

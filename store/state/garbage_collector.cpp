@@ -2,7 +2,7 @@
 
 #include "core/digest.hpp"
 #include "core/keyed_hash.hpp"
-#include "core/kv/freed_value.hpp"
+#include "core/kv/mvcc/freed_value.hpp"
 #include "store/database_file.hpp"
 
 #include <boost/unordered/unordered_flat_map.hpp>

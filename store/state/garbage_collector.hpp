@@ -12,8 +12,8 @@ namespace graftd::store::state {
 // Removes the versions that compaction has made unreachable from the blocks of one generation.
 //
 // Of the versions of a key from before the compacted revision, only the last is needed, and only as
-// a placeholder (core/kv/freed_value.hpp) if the compacted revision replaced it. A tombstone is
-// needed only while an earlier put remains on disk. A collection starts when a quarter of the
+// a placeholder (core/kv/mvcc/freed_value.hpp) if the compacted revision replaced it. A tombstone
+// is needed only while an earlier put remains on disk. A collection starts when a quarter of the
 // stored bytes has become garbage, and makes two passes over the keys of the blocks. The first
 // counts the compacted versions of each key. The second deletes each block that holds only garbage,
 // and rewrites each block that holds mostly garbage. It proceeds oldest first, so no step changes

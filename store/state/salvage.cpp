@@ -1,7 +1,7 @@
 #include "store/state/salvage.hpp"
 
 #include "core/json_writer.hpp"
-#include "core/kv/freed_value.hpp"
+#include "core/kv/mvcc/freed_value.hpp"
 #include "core/replica/base/applied_state.hpp"
 #include "store/log/files.hpp"
 #include "store/log/wal_check.hpp"

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "core/kv/value.hpp"
+#include "core/kv/mvcc/value.hpp"
 #include "core/replica/base/effects.hpp"
 #include "store/file.hpp"
 #include "store/sqlite.hpp"

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "core/kv/value.hpp"
+#include "core/kv/mvcc/value.hpp"
 #include "store/file.hpp"
 
 // The kv::ValueCell whose bytes move from memory to a file. All functions are thread-safe, and

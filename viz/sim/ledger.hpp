@@ -2,7 +2,7 @@
 
 #include "core/configuration.hpp"
 #include "core/entry.hpp"
-#include "core/kv/quota.hpp"
+#include "core/kv/quota/quota.hpp"
 
 #include <cstdint>
 #include <map>

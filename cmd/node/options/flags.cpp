@@ -5,7 +5,7 @@
 #include "cmd/node/options/limits.hpp"
 #include "cmd/node/options/sizing.hpp"
 #include "core/ensure.hpp"
-#include "core/kv/quota.hpp"
+#include "core/kv/quota/quota.hpp"
 #include "net/encoding/url_userinfo.hpp"
 
 #include <fmt/core.h>

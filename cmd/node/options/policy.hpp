@@ -9,7 +9,7 @@ namespace graftd::node {
 // docs/guides/etcd-compatibility.md says who needs each difference.
 struct Policy {
   auth::AccessRules access{};
-  // The quota follows etcd's rules in the whole cluster; see core/kv/quota.hpp.
+  // The quota follows etcd's rules in the whole cluster; see core/kv/quota/quota.hpp.
   bool strict_quota = false;
   // The node starts on the data directory of a stopped etcd member.
   bool converts_etcd_data = false;

@@ -1,7 +1,7 @@
 #include "cmd/node/options/sizing.hpp"
 
 #include "cmd/cli/flag_values.hpp"
-#include "core/kv/quota.hpp"
+#include "core/kv/quota/quota.hpp"
 #include "core/replica/writes/write_throttle.hpp"
 
 #include <fmt/core.h>

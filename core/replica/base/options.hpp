@@ -66,7 +66,7 @@ struct Options : raft::Options {
   std::uint64_t sessions_max = 4096;
   Duration session_ttl = std::chrono::hours(1);
 
-  // Automatic compaction of the MVCC history (core/kv/history.hpp) keeps the revisions of this
+  // Automatic compaction of the MVCC history (core/kv/mvcc/history.hpp) keeps the revisions of this
   // period, or else this many revisions. At most one is not 0; with both 0 it is off. The default
   // is longer than the ten minutes for which kube-apiserver expects a revision to be readable.
   Duration history_retention = std::chrono::minutes(15);

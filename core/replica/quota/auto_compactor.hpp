@@ -11,9 +11,9 @@
 
 namespace graftd::replica {
 
-// Compacts the MVCC history (core/kv/history.hpp) by age or by number of revisions, and frees
+// Compacts the MVCC history (core/kv/mvcc/history.hpp) by age or by number of revisions, and frees
 // compacted history incrementally. Compaction for lack of space is up to the quota
-// (core/kv/quota.hpp).
+// (core/kv/quota/quota.hpp).
 //
 // Every member notes on its monotonic clock when it applied a revision, so a new leader continues
 // where the old one stopped. A member that has restarted knows no ages and treats all revisions as

@@ -13,7 +13,7 @@
 namespace graftd::replica {
 
 // The parts of the storage quota that are not replicated: log lines, status figures and the check
-// of a joining server. The state machine enforces the quota (core/kv/quota.hpp).
+// of a joining server. The state machine enforces the quota (core/kv/quota/quota.hpp).
 class QuotaMonitor {
  public:
   // Keeps references to all arguments, which must outlive this object.

@@ -1,6 +1,6 @@
 #include "core/replica/reads/read_views.hpp"
 
-#include "core/kv/freed_value.hpp"
+#include "core/kv/mvcc/freed_value.hpp"
 #include "core/overloaded.hpp"
 #include "core/replica/base/errors.hpp"
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "core/kv/history.hpp"
+#include "core/kv/mvcc/history.hpp"
 #include "core/replica/base/effects.hpp"
 
 #include <chrono>

@@ -1,6 +1,6 @@
 #include "cmd/node/options/sizing.hpp"
 
-#include "core/kv/quota.hpp"
+#include "core/kv/quota/quota.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "core/kv/history.hpp"
+#include "core/kv/mvcc/history.hpp"
 
 #include "core/kv/snapshot_reader.hpp"
 #include "core/kv/state_machine.hpp"

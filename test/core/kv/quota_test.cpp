@@ -1,4 +1,4 @@
-#include "core/kv/quota.hpp"
+#include "core/kv/quota/quota.hpp"
 
 #include "core/kv/command.hpp"
 #include "core/kv/request.hpp"

@@ -1,4 +1,4 @@
-#include "core/kv/key_map.hpp"
+#include "core/kv/mvcc/key_map.hpp"
 
 #include "core/bytes.hpp"
 #include "core/ensure.hpp"

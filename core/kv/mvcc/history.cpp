@@ -1,7 +1,7 @@
-#include "core/kv/history.hpp"
+#include "core/kv/mvcc/history.hpp"
 
 #include "core/ensure.hpp"
-#include "core/kv/freed_value.hpp"
+#include "core/kv/mvcc/freed_value.hpp"
 
 #include <algorithm>
 #include <tuple>

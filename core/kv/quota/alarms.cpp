@@ -1,4 +1,4 @@
-#include "core/kv/alarms.hpp"
+#include "core/kv/quota/alarms.hpp"
 
 namespace graftd::kv {
 

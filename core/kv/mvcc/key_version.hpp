@@ -1,8 +1,8 @@
 #pragma once
 
 #include "core/bytes.hpp"
-#include "core/kv/key_map.hpp"
-#include "core/kv/stamp.hpp"
+#include "core/kv/mvcc/key_map.hpp"
+#include "core/kv/mvcc/stamp.hpp"
 
 #include <cstdint>
 #include <string>

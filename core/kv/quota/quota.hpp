@@ -1,8 +1,8 @@
 #pragma once
 
 #include "core/configuration.hpp"
-#include "core/kv/alarms.hpp"
-#include "core/kv/value.hpp"
+#include "core/kv/mvcc/value.hpp"
+#include "core/kv/quota/alarms.hpp"
 #include "core/types.hpp"
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-#include "core/kv/stamp.hpp"
+#include "core/kv/mvcc/stamp.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "core/kv/key_version.hpp"
+#include "core/kv/mvcc/key_version.hpp"
 
 namespace graftd::kv {
 

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "core/kv/key_map.hpp"
-#include "core/kv/stamp.hpp"
+#include "core/kv/mvcc/key_map.hpp"
+#include "core/kv/mvcc/stamp.hpp"
 #include "core/types.hpp"
 
 #include <algorithm>

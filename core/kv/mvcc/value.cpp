@@ -1,4 +1,4 @@
-#include "core/kv/value.hpp"
+#include "core/kv/mvcc/value.hpp"
 
 #include "core/ensure.hpp"
 

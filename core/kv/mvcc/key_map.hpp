@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/bytes.hpp"
-#include "core/kv/value.hpp"
+#include "core/kv/mvcc/value.hpp"
 #include "core/shared_bytes.hpp"
 #include "core/types.hpp"
 

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "core/kv/key_map.hpp"
-#include "core/kv/key_version.hpp"
+#include "core/kv/mvcc/key_map.hpp"
+#include "core/kv/mvcc/key_version.hpp"
 
 #include <cstdint>
 
@@ -14,8 +14,6 @@
 // key has, and the freed size in place of the lease ID.
 
 namespace graftd::kv {
-
-class StateMachine;
 
 // Frees the bytes of `versioned` and turns it into a placeholder.
 inline void replace_with_placeholder(VersionedValue& versioned) {
@@ -34,9 +32,5 @@ inline bool is_placeholder(const VersionedValue& versioned) {
 inline std::uint64_t original_size(const VersionedValue& versioned) {
   return is_placeholder(versioned) ? versioned.metadata.lease.value : versioned.value.size();
 }
-
-// Loads a placeholder for the value that `change` replaced, for a source that lacks that value.
-// Call it before StateMachine::load_change() for a change of the compacted revision.
-void load_predecessor(StateMachine& store, const KeyVersion& change);
 
 }  // namespace graftd::kv
