@@ -129,7 +129,7 @@ std::string describe_directions(const BrokenLinks& links) {
   const std::vector<std::string> ends = partitioned_members(links);
   if (ends.size() > 2 && ends.size() == receivers_by_sender.size() &&
       links.size() == ends.size() * (ends.size() - 1)) {
-    return "among " + list_text({ends.begin(), ends.end()});
+    return "among " + list_text(NameSet(ends.begin(), ends.end()));
   }
   std::map<NameSet, NameSet> senders_by_receivers;
   for (const auto& [sender, receivers] : receivers_by_sender) {
