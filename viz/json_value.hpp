@@ -2,24 +2,24 @@
 
 #include "net/encoding/json_value.hpp"
 
-// vizor is graftd's observability server and log analyzer. It receives the events of graftd nodes
-// and the logs of other Raft systems, checks them against Raft's invariants, and presents them in a
-// web UI. The code is split into these modules:
+// viz/ has what shows and explains a cluster: the parts of vizor, and those that the command-line
+// client shares with it. A member includes none of it.
 //
-//   sources/    collects input from files and Docker
+//   sources/    collects input from Docker and from running members
 //   ingest/     parses request bodies and lines into events
-//   logformat/  splits log lines and parses their envelopes, fields and times
-//   explain/    analyzes the logs of etcd, hashicorp/raft and graftd
 //   eventlog/   orders and stores events, and tracks the state of the cluster
 //   check/      checks safety invariants and linearizability
+//   diagnosis/  turns health reports into findings and a verdict
 //   timeline/   groups events into incidents and describes them in English
+//   values/     decodes and compares values, such as Kubernetes objects
+//   archive/    reads keys and their history from an archive
+//   revert/     plans and applies an undo
 //   sim/        simulates the cluster of the lessons
 //   server/     serves the HTTP API and the web UI (ui/)
 //
 // The files directly in viz/ are shared by these modules: event.hpp (graftd's events), gzip.hpp
-// (decompression), scanner.hpp (parsing of log messages), log_notice.hpp (vizor's own log) and this
-// file. The parsers among them accept untrusted input and report malformed data through their
-// return values.
+// (decompression), log_notice.hpp (vizor's own log) and this file. The parsers among them accept
+// untrusted input and report malformed data through their return values.
 //
 // Nearly all of these modules read JSON, so they use the helpers without a qualifier.
 

@@ -10,10 +10,8 @@
 #include "cmd/vizor/certs.hpp"
 #include "cmd/vizor/check.hpp"
 #include "cmd/vizor/docker_socket.hpp"
-#include "cmd/vizor/explain.hpp"
 #include "cmd/vizor/lessons/lesson_server.hpp"
 #include "cmd/vizor/local_nodes.hpp"
-#include "cmd/vizor/tail_targets.hpp"
 #include "cmd/vizor/token.hpp"
 #include "cmd/vizor/ui_commands.hpp"
 #include "cmd/vizor/vizor_log.hpp"
@@ -39,11 +37,10 @@ constexpr Duration stop_grace = std::chrono::seconds(1);
 
 constexpr const char* event_sources_help =
     "-nodes attaches to a running cluster through any member, and pulls its important events. "
-    "Nodes "
-    "push all events with `graftd node -vizor http://HOST:8090 ...`. Collectors such as Logstash "
+    "Nodes push all events with `graftd node -vizor http://HOST:8090 ...`. Collectors such as "
+    "Logstash "
     "use POST /log. -docker reads the output of labeled containers (docker run --label "
-    "aliyun.logs.NAME=stdout ...). -tail reads files, including the JSON logs of Consul, Nomad, "
-    "Vault and other programs that use hashicorp/raft. Duplicate events are shown once. The web UI "
+    "aliyun.logs.NAME=stdout ...). Duplicate events are shown once. The web UI "
     "is at http://HOST:8090/.";
 
 constexpr const char* serve_examples =
@@ -52,9 +49,7 @@ constexpr const char* serve_examples =
     "a.key\n"
     "graftd vizor serve -archive /var/lib/graftd-archive\n"
     "graftd vizor serve -addr 127.0.0.1:8090 -store ~/vizor\n"
-    "graftd vizor serve -insecure -docker=/var/run/docker.sock\n"
-    "graftd vizor serve -tail node0.log -tail node1.log -tail node2.log\n"
-    "consul agent -log-json -log-level=debug ... | graftd vizor serve -tail consul1=-";
+    "graftd vizor serve -insecure -docker=/var/run/docker.sock";
 
 struct ServeFlags {
   std::string address = std::to_string(port_default);
@@ -68,7 +63,6 @@ struct ServeFlags {
   std::string docker;
   bool docker_all = false;
   std::string docker_prefix = "aliyun";
-  std::vector<std::string> tails;
   bool allow_chaos = false;
   bool allow_writes = false;
   std::string nodes;
@@ -144,13 +138,6 @@ void declare_serve_flags(cli::Command& command, ServeFlags& flags) {
               "prefix of the container label PREFIX.logs.NAME=stdout (default aliyun)")
       .placeholder("PREFIX");
   command
-      .option("tail",
-              flags.tails,
-              "follow this file from its beginning, even if it is rotated, "
-              "truncated or created later; lines without a node name are attributed to NODE "
-              "(default: the file name); - is standard input (repeatable)")
-      .placeholder("[NODE=]FILE");
-  command
       .option(
           "store", flags.store, "persist events in this directory and reload them after a restart")
       .placeholder("DIR");
@@ -180,7 +167,7 @@ void load_replay(viz::server::Server& server,
   if (stats.events == 0) {
     throw std::runtime_error(
         fmt::format("no events found in {}; vizor replay expects the output of `graftd node "
-                    "-events FILE`; for the logs of other programs, use vizor serve -tail FILE",
+                    "-events FILE`",
                     files.front()));
   }
   std::cout << "vizor: replaying " << stats.events << " events";
@@ -222,7 +209,6 @@ void parse_source_flags(const ServeFlags& flags,
   } else if (flags.docker_all) {
     throw cli::UsageError("-docker-all: requires -docker");
   }
-  options.tails = parse_tail_targets(flags.tails);
 }
 
 void parse_store_flags(const ServeFlags& flags, ServeConfig& config) {
@@ -273,7 +259,7 @@ void parse_cluster_flags(const ServeFlags& flags, viz::server::Options& options)
   const cli::CredentialFlags& credentials = flags.credentials;
   const bool has_credentials =
       credentials.uses_tls() || !credentials.token.empty() || !credentials.token_file.empty();
-  const bool has_source = !flags.nodes.empty() || options.docker || !options.tails.empty();
+  const bool has_source = !flags.nodes.empty() || options.docker;
   if (cli::is_loopback_host(options.host) && !has_credentials && !has_source) {
     options.default_node = HostPort{"127.0.0.1", node_port_default};
   }
@@ -399,9 +385,6 @@ ServeConfig parse_serve_flags(ServeFlags flags, const cli::Invocation& invocatio
   config.server.port = address.port;
   config.server.assets_directory = flags.assets;
   config.server.hosts = flags.hosts;
-  if (!config.replay_files.empty() && !flags.tails.empty()) {
-    throw cli::UsageError("-tail: cannot be used with replay; follow files with vizor serve");
-  }
   parse_source_flags(flags, invocation.environment, config.server);
   parse_auth_flags(flags, config.server);
   if (has_cluster) {
@@ -432,7 +415,6 @@ cli::Command& declare_vizor(cli::Command& graftd, cli::OptionsHandler<ServeConfi
                      .operands = "FILE...",
                      .summary = "show a recorded run; - is standard input",
                      .examples = "graftd vizor replay run.ndjson"});
-  add_explain_command(vizor);
   add_check_command(vizor);
   add_token_command(vizor);
   return vizor;

@@ -10,16 +10,15 @@
 
 // `graftd vizor` is the command line of vizor, the tool that collects the events of a cluster,
 // checks them against Raft's invariants and shows them in a web UI. This module parses flags, reads
-// files and prints results. The server, the checker and the log analysis are in viz/.
+// files and prints results. The server and the checker are in viz/.
 //
 //   serve    collects live events and serves the web UI; the default (vizor.cpp)
 //   replay   serves the web UI for recorded event files (vizor.cpp)
 //   check    checks recorded events for invariant violations (check.hpp)
-//   explain  reports incidents from the logs of graftd or other Raft systems (explain.hpp)
 //   token    creates or revokes an access token (token.hpp)
 //
 // `serve` and `replay` validate their flags into a ServeConfig, and then run a viz::server::Server
-// on one event loop until SIGINT or SIGTERM. certs.hpp, docker_socket.hpp and tail_targets.hpp
+// on one event loop until SIGINT or SIGTERM. certs.hpp and docker_socket.hpp
 // interpret individual flags, and vizor_log.hpp connects the server to the process's log.
 //
 // With -allow-chaos, the web UI can inject faults. viz/ cannot depend on cmd/, so

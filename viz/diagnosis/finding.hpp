@@ -9,10 +9,9 @@
 
 // Findings: the problems of cluster members, whether or not they led to an election.
 //
-// Findings have two sources. For logs, viz/explain matches each line against a catalog of known
-// messages. For a running graftd cluster, the rules in this module evaluate the metrics that the
-// members report, both for vizor and for `graftd client status`. The incident timeline
-// (viz/timeline) names a finding as the cause of an incident when the member and the time fit.
+// The rules in this module evaluate the metrics that the members report (net/health), both for
+// vizor and for `graftd client status`. The incident timeline (viz/timeline) names a finding as the
+// cause of an incident when the member and the time fit.
 //
 // A finding states only what its evidence shows. If the evidence is a symptom, such as a refused
 // connection, the cause code names the symptom and the advice says where to look next.
@@ -21,20 +20,16 @@
 
 namespace graftd::viz::diagnosis {
 
-// The cause of a finding or an incident. docs/reference/causes.md describes those in the output.
+// The cause of a finding or an incident. docs/operations/troubleshooting.md describes those in
+// the output.
 enum class CauseCode : std::uint8_t {
   data_corrupt,
   data_lost,
   cluster_id_mismatch,
   disk_full,
   quota_exceeded,
-  out_of_memory,
   peer_certificate,
-  client_certificate,
-  member_removed,
   wrong_address,
-  dns,
-  sealed,
   restart_loop,
   member_unstarted,
   disk_filling,
@@ -67,6 +62,7 @@ enum class CauseCode : std::uint8_t {
   // These causes select the wording of an incident. The output has one of the codes above instead.
   shutdown,        // The process was asked to stop and exited cleanly.
   transferred,     // The leader transferred leadership.
+  member_removed,  // The leader was removed from the cluster.
   process_failed,  // The process logged an exit that was not requested.
   stepped_down,    // The leader could not reach a quorum, for reasons not fully known.
   deposed,         // Another member started a higher term.
@@ -101,15 +97,14 @@ struct Finding {
   std::int64_t last_us = 0;          // The time of the latest evidence; 0 if unknown.
   std::vector<Episode> episodes;     // Oldest first. Empty means one from first_us to last_us.
   bool ongoing = false;              // The cluster is running and still has the problem.
-  std::uint64_t count = 0;           // The number of log lines or samples that show the problem.
+  std::uint64_t count = 0;           // The number of samples that show the problem.
   std::int64_t worst_us = 0;         // The longest fsync, request or pause; 0 if there is none.
-  bool is_exit_reason = false;       // A member logged this problem as its reason to exit.
   bool is_injected = false;          // The cause is a fault that a member injects.
   std::string explanation;           // "node1 has a slow disk: fsync took up to 1.2 s."
   std::string consequence;           // The likely effect on the cluster and its clients.
   std::string advice;                // The operator's next step.
-  std::string sample;                // One log line, or the metrics of one sample.
-  std::string evidence;              // The location of `sample`, such as "node0.log:17".
+  std::string sample;                // The metrics of one sample.
+  std::string evidence;              // The source of `sample`.
 };
 
 inline constexpr const char* injected_fault_advice = "End the fault with `graftd chaos clear`.";
@@ -122,7 +117,7 @@ void sort_worst_first(std::vector<Finding>& findings);
 //
 // {"type":"finding","cause":"slow-disk","severity":"warning","members":["node1"],"from":µs|null,
 //  "to":µs|null,"ongoing":false,"since":µs|null,"count":18,"explanation":"...",
-//  "consequence":"...","advice":"...","sample":"...","evidence":"node1.log:17"}
+//  "consequence":"...","advice":"...","sample":"...","evidence":"..."}
 //
 // `since` is the start of the last episode.
 boost::json::object to_json_object(const Finding& finding);

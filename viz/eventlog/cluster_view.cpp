@@ -19,12 +19,8 @@ void assign_if_set(Field& field, const std::optional<Value>& value) {
   }
 }
 
-void raise_if_set(std::uint64_t& field, const std::optional<std::uint64_t>& value) {
-  field = std::max(field, value.value_or(0));
-}
-
 // Returns true if `event` is older than the latest event applied to `node`. graftd events are
-// compared by incarnation and sequence number; log lines have only a timestamp.
+// compared by incarnation and sequence number; vizor's own have only a timestamp.
 bool is_stale(const ingest::StoredEvent& event, const NodeState& node) {
   if (event.seq == 0) {
     return event.time_ns < node.time_ns;
@@ -56,10 +52,8 @@ Liveness liveness_of(const NodeState& node, std::int64_t now_us) {
   if (node.stopped) {
     return Liveness::stopped;
   }
-  const bool sends_heartbeats = !node.inferred;
-  return sends_heartbeats && now_us - node.last_seen_us >= ClusterView::silence_timeout_us
-             ? Liveness::silent
-             : Liveness::up;
+  return now_us - node.last_seen_us >= ClusterView::silence_timeout_us ? Liveness::silent
+                                                                       : Liveness::up;
 }
 
 void ClusterView::apply(const ingest::StoredEvent& event) {
@@ -195,7 +189,6 @@ void ClusterView::switch_cluster(const std::string& cluster_id, std::int64_t now
 
 void ClusterView::apply_change(NodeState& node, const ingest::StoredEvent& event) {
   const ingest::NodeChange& change = event.change;
-  node.inferred = event.inferred || (event.seq == 0 && node.inferred);
   if (change.term && *change.term > node.term) {
     node.vote.clear();
     node.leader.clear();
@@ -206,24 +199,16 @@ void ClusterView::apply_change(NodeState& node, const ingest::StoredEvent& event
   assign_if_set(node.vote, change.vote);
   assign_if_set(node.http_address, change.http_address);
   assign_if_set(node.raft_address, change.raft_address);
-  if (change.is_lower_bound) {
-    raise_if_set(node.commit_index, change.commit_index);
-    raise_if_set(node.applied_index, change.applied_index);
-  } else {
-    assign_if_set(node.commit_index, change.commit_index);
-    assign_if_set(node.applied_index, change.applied_index);
-  }
+  assign_if_set(node.commit_index, change.commit_index);
+  assign_if_set(node.applied_index, change.applied_index);
   assign_if_set(node.last_index, change.last_index);
   node.last_index = std::max(node.last_index, change.commit_index.value_or(0));
   node.stopped = change.stopped;
 }
 
 void ClusterView::record_leader(const ingest::StoredEvent& event) {
-  if (event.change.empty_state) {
-    leader_by_term_.clear();
-  }
   const NodeState& node = nodes_[event.node];
-  // Term 0 cannot have a leader; here it means that the log lines did not state the term.
+  // Term 0 cannot have a leader; here it means that the event did not state the term.
   if (event.change.role != "leader" || node.term == 0) {
     return;
   }

@@ -36,15 +36,12 @@ struct NodeState {
   // Identifies one start of the node and increases with every restart. 0 if unknown.
   std::uint64_t incarnation = 0;
   bool stopped = false;  // The latest event reported that the node has stopped.
-  // True if this state was inferred from human-readable log lines and may therefore be wrong.
-  bool inferred = false;
   // When the node's latest event arrived, by vizor's clock, in microseconds since the epoch.
   std::int64_t last_seen_us = 0;
   // The sequence number, within `incarnation`, of the latest applied event. Events with a lower
   // number do not change this state.
   std::uint64_t seq = 0;
-  // The timestamp of the latest applied event, by the node's clock. Log lines have no sequence
-  // number, so this field is used to recognize stale ones.
+  // The timestamp of the latest applied event, by the node's clock.
   std::int64_t time_ns = 0;
 };
 
@@ -73,8 +70,7 @@ struct Counters {
 class ClusterView {
  public:
   // A node counts as silent after this long without an event; a healthy graftd node sends at least
-  // one per second. The timeout does not apply to nodes that are known only from log lines, because
-  // a healthy Consul server, for example, may log nothing for hours.
+  // one per second.
   static constexpr std::int64_t silence_timeout_us = 1'500'000;
   // The maximum number of nodes in the view. A further node replaces one that has been silent for
   // ingest::Ingester::evict_after_us; if there is no such node, its events change no node state.
@@ -144,8 +140,7 @@ class ClusterView {
   std::string cluster_id_;
 };
 
-// Returns whether `node` is up, silent or stopped at `now_us` (vizor's clock). A node whose state
-// was inferred from log lines is never silent, because such nodes send no periodic events.
+// Returns whether `node` is up, silent or stopped at `now_us` (vizor's clock).
 Liveness liveness_of(const NodeState& node, std::int64_t now_us);
 // Returns the largest value of `field`, such as &NodeState::term, among the nodes of `view`, or 0
 // if there are no nodes.

@@ -2,7 +2,6 @@
 
 #include "core/json_writer.hpp"
 #include "viz/eventlog/health_json.hpp"
-#include "viz/eventlog/log_observations.hpp"
 #include "viz/eventlog/synthetic_events.hpp"
 #include "viz/timeline/raw_incident.hpp"
 
@@ -28,7 +27,8 @@ void EventLog::add(std::vector<ingest::StoredEvent> events, std::int64_t now_us)
     }
     gap_detector_.record_reported_drop(event);
     if (event.check_event) {
-      checker_.add(std::move(*std::exchange(event.check_event, std::nullopt)), now_us);
+      checker_.add(std::move(*event.check_event), now_us);
+      event.check_event.reset();
     }
     reorder_buffer_.add(std::move(event), now_us);
   }
@@ -72,11 +72,7 @@ bool EventLog::flush_ordered(std::int64_t now_us) {
   reorder_buffer_.drain_ordered(now_us, ordered);
   for (ingest::StoredEvent& event : ordered) {
     track_gaps(event);
-    std::optional<ingest::StoredEvent> inferred = event_from_peer_report(event, view_);
     append(std::move(event));
-    if (inferred) {
-      append(std::move(*inferred));
-    }
   }
   const std::uint64_t previous_finding_count = finding_count_;
   emit_findings(now_us);
@@ -89,7 +85,8 @@ void EventLog::replay(ingest::StoredEvent event) {
   monitor_.add_recorded(event.json);
   gap_detector_.record_reported_drop(event);
   if (event.check_event) {
-    checker_.add(std::move(*std::exchange(event.check_event, std::nullopt)), now_us);
+    checker_.add(std::move(*event.check_event), now_us);
+    event.check_event.reset();
   }
   track_gaps(event);
   append(std::move(event));
@@ -130,11 +127,7 @@ void EventLog::append(ingest::StoredEvent event) {
   }
   last_arrival_us_ = std::max(last_arrival_us_, event.arrived_us);
   update_timeline(event);
-  const std::size_t previous_violation_count = view_.violations().size();
   view_.apply(event);
-  if (event.inferred && view_.violations().size() > previous_violation_count) {
-    add_violation_to_timeline(event);
-  }
   const std::string text = to_journal_json(event, journal_.next());
   if (event.type == "node.stat") {
     recent_stats_.add(journal_.next(), text);
@@ -142,49 +135,25 @@ void EventLog::append(ingest::StoredEvent event) {
   journal_.append(text, event.type, event.arrived_us);
 }
 
-// Must run before the view applies `event`, because the observations inferred from a log line are
-// its differences from the previous state.
 void EventLog::update_timeline(ingest::StoredEvent& event) {
-  const auto observe = [this](timeline::Observation& observation) {
-    if (observation.evidence.empty()) {
-      observation.evidence = fmt::format("#{}", journal_.next());
-    }
-    timeline_builder_.add(observation);
-  };
-  if (event.observation) {
-    // The timeline would take a state that it can no longer sort into place for the present one.
-    const timeline::Observation& obs = *event.observation;
-    timeline_us_ = std::max(timeline_us_, std::min(obs.when.from_us, last_report_us_));
-    if (obs.member.empty() || std::holds_alternative<timeline::Fault>(obs.body) ||
-        timeline::end_time_us(obs) > timeline_us_ - timeline::reorder_window_us) {
-      observe(*event.observation);
-    }
-  } else if (event.seq == 0) {
-    followed_logs_.add(event, journal_.next());
-    for (timeline::Observation& observation : infer_observations(event, view_)) {
-      observe(observation);
-    }
+  if (!event.observation) {
+    return;
   }
-}
-
-// The checker ignores events inferred from log lines. For those, the view's own check for two
-// leaders in one term is the only source of violations.
-void EventLog::add_violation_to_timeline(const ingest::StoredEvent& event) {
-  const Violation& violation = view_.violations().back();
-  const std::int64_t at_us = event.time_ns / 1000;
-  timeline_builder_.add(
-      {.when = {at_us, at_us},
-       .member = "",
-       .term = event.term,
-       .evidence = fmt::format("#{}", journal_.next()),
-       .inferred = true,
-       .body = timeline::InvariantViolated{violation.invariant, violation.message}});
+  timeline::Observation& obs = *event.observation;
+  if (obs.evidence.empty()) {
+    obs.evidence = fmt::format("#{}", journal_.next());
+  }
+  // The timeline would take a state that it can no longer sort into place for the present one.
+  timeline_us_ = std::max(timeline_us_, std::min(obs.when.from_us, last_report_us_));
+  if (obs.member.empty() || std::holds_alternative<timeline::Fault>(obs.body) ||
+      timeline::end_time_us(obs) > timeline_us_ - timeline::reorder_window_us) {
+    timeline_builder_.add(obs);
+  }
 }
 
 timeline::Timeline EventLog::timeline(std::int64_t now_us) const {
   std::vector<diagnosis::Finding> findings =
       replay_finished_ ? monitor_.final_findings() : monitor_.live_findings(now_us);
-  followed_logs_.append_findings(now_us, findings);
   if (replay_finished_) {
     return timeline_builder_.build_final(std::move(findings));
   }

@@ -8,7 +8,6 @@
 #include "viz/eventlog/order.hpp"
 #include "viz/eventlog/recent_stats.hpp"
 #include "viz/eventlog/synthetic_events.hpp"
-#include "viz/explain/followed_logs.hpp"
 #include "viz/ingest/event.hpp"
 #include "viz/timeline/timeline_builder.hpp"
 
@@ -31,8 +30,7 @@
 //
 //   order.hpp             ReorderBuffer: merges the events of all nodes by hybrid logical clock
 //   member_clocks.hpp     MemberClocks: dates events on vizor's clock
-//   synthetic_events.hpp  events that vizor creates: gaps, findings, reports about peers
-//   log_observations.hpp  timeline input inferred from the log lines of other programs
+//   synthetic_events.hpp  events that vizor creates: gaps and findings
 //   cluster_view.hpp      ClusterView: the current state of each node
 //   faults.hpp            FaultTracker: the injected faults that are active
 //   health_json.hpp       the ClusterView as JSON
@@ -115,14 +113,12 @@ class EventLog {
   void track_gaps(const ingest::StoredEvent& event);
   void append(ingest::StoredEvent event);
   void update_timeline(ingest::StoredEvent& event);
-  void add_violation_to_timeline(const ingest::StoredEvent& event);
   // Appends the checker's new findings as events.
   void emit_findings(std::int64_t now_us);
 
   ReorderBuffer reorder_buffer_;
   GapDetector gap_detector_;
   ClusterView view_;
-  explain::FollowedLogs followed_logs_;
   check::Checker checker_;
   timeline::Builder timeline_builder_;
   diagnosis::Monitor monitor_;

@@ -46,7 +46,10 @@ class HealthSummary {
     }
     const bool is_up =
         member->role != Role::down && member->role != Role::unreachable && !member->paused;
-    return is_up ? Liveness::up : node.stopped ? Liveness::stopped : Liveness::silent;
+    if (is_up) {
+      return Liveness::up;
+    }
+    return node.stopped ? Liveness::stopped : Liveness::silent;
   }
 
   // Returns the leader with the highest term among the nodes that are up, or "" if there is none.
@@ -145,7 +148,6 @@ json::object node_json(const NodeState& node, Liveness liveness) {
           {"vote", string_or_null(node.vote)},
           {"alive", name_of(liveness)},
           {"inc", node.incarnation},
-          {"inferred", node.inferred},
           {"last_seen", static_cast<std::uint64_t>(node.last_seen_us)}};
 }
 

@@ -2,7 +2,6 @@
 
 #include "core/event/json_line.hpp"
 #include "core/json_writer.hpp"
-#include "viz/ingest/log_event.hpp"
 
 #include <fmt/core.h>
 
@@ -24,7 +23,6 @@ timeline::Observation make_observation(const ingest::StoredEvent& event,
           .cluster_id = event.cluster_id,
           .term = 0,
           .evidence = ingest::event_id(event),
-          .inferred = event.inferred,
           .body = std::move(body)};
 }
 
@@ -34,7 +32,6 @@ ingest::StoredEvent make_gap_event(const ingest::StoredEvent& next_event,
                                    std::uint64_t from,
                                    std::uint64_t to) {
   ingest::StoredEvent event;
-  event.origin = ingest::Origin::native;
   event.cluster_id = next_event.cluster_id;
   event.node = next_event.node;
   event.incarnation = next_event.incarnation;
@@ -80,36 +77,6 @@ std::string format_finding_details(const check::PropertyFinding& finding) {
   append_list(
       details, evidence, [&](const std::string& id) { append_ascii_json_string(details, id); });
   return details + "]}";
-}
-
-// Sets the type, state change and description (without the node name) of `event` from the peer
-// report in `line`. Returns false if `node` already reflects the report.
-bool describe_peer_report(const ingest::StoredEvent& line,
-                          const NodeState& node,
-                          ingest::StoredEvent& event) {
-  const std::string in_term = fmt::format(" in term {}", line.term);
-  ingest::NodeChange& change = event.change;
-  switch (line.peer_report->kind) {
-    case ingest::PeerReport::Kind::granted_vote:
-      event.type = "vote";
-      event.description = fmt::format(" voted for {}{}", line.node, in_term);
-      change.vote = line.node;
-      change.term = line.term;
-      return line.term > node.term || (line.term == node.term && node.vote != line.node);
-    case ingest::PeerReport::Kind::is_follower:
-      event.type = "leader.seen";
-      event.description = fmt::format(" follows {}{}", line.node, in_term);
-      change.role = "follower";
-      change.leader = line.node;
-      change.term = line.term;
-      return line.term > node.term || (line.term == node.term && node.leader != line.node);
-    case ingest::PeerReport::Kind::not_listening:
-      event.type = "node.stop";
-      event.description = " is not listening on its address";
-      change.stopped = true;
-      return !node.stopped;
-  }
-  return false;
 }
 
 }  // namespace
@@ -199,7 +166,7 @@ ingest::StoredEvent make_finding_event(const check::PropertyFinding& finding,
                                        std::uint64_t seq,
                                        std::int64_t now_us) {
   const bool violated = finding.finding.violated;
-  ingest::StoredEvent event{.origin = ingest::Origin::native};
+  ingest::StoredEvent event;
   event.node = "vizor";
   event.incarnation = 1;
   event.seq = seq;
@@ -227,42 +194,6 @@ ingest::StoredEvent make_finding_event(const check::PropertyFinding& finding,
                         .module = event.module,
                         .level = event.level});
   event.json += format_finding_details(finding) + "}";
-  return event;
-}
-
-std::optional<ingest::StoredEvent> event_from_peer_report(const ingest::StoredEvent& line,
-                                                          const ClusterView& view) {
-  const auto node =
-      line.peer_report ? view.nodes().find(line.peer_report->node) : view.nodes().end();
-  if (node == view.nodes().end()) {
-    return std::nullopt;
-  }
-  ingest::StoredEvent event{.origin = line.origin, .node = node->first};
-  if (!describe_peer_report(line, node->second, event)) {
-    return std::nullopt;
-  }
-  event.time_ns = line.time_ns;
-  event.hlc_counter = line.hlc_counter;
-  event.wall_us = line.wall_us;
-  event.arrived_us = line.arrived_us;
-  event.term = event.change.term.value_or(node->second.term);
-  event.level = "info";
-  event.module = line.module;
-  event.from_member = true;
-  event.inferred = true;
-  event.description =
-      fmt::format("{}{}, according to {}", event.node, event.description, line.node);
-  if (line.peer_report->kind == ingest::PeerReport::Kind::not_listening) {
-    event.observation = make_observation(
-        event,
-        line.node,
-        timeline::Connection{
-            .peer = event.node, .up = false, .loss = timeline::Connection::Loss::refused});
-  }
-  event.json = ingest::format_envelope_json(event) + ",\"d\":{" +
-               ingest::format_inferred_details(event, {}) + "\"reported_by\":";
-  append_ascii_json_string(event.json, line.node);
-  event.json += "}}";
   return event;
 }
 

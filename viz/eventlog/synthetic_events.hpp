@@ -1,7 +1,6 @@
 #pragma once
 
 #include "viz/check/checker.hpp"
-#include "viz/eventlog/cluster_view.hpp"
 #include "viz/ingest/event.hpp"
 
 #include <cstddef>
@@ -14,7 +13,7 @@
 #include <vector>
 
 // Events that vizor creates itself and inserts into the journal: gaps in a node's event sequence,
-// findings of the safety checker, and state changes that one node's log reports about another.
+// and findings of the safety checker.
 
 namespace graftd::viz::eventlog {
 
@@ -73,12 +72,5 @@ class GapDetector {
 ingest::StoredEvent make_finding_event(const check::PropertyFinding& finding,
                                        std::uint64_t seq,
                                        std::int64_t now_us);
-
-// Turns a log line in which one node reports on a peer into an inferred event of that peer. In the
-// logs of other Raft implementations, such a line is often the only sign that the peer granted a
-// vote, follows the leader, or is down. Returns nullopt if `line` has no peer report, if `view`
-// already reflects the report, or if the peer is not a node in `view`.
-std::optional<ingest::StoredEvent> event_from_peer_report(const ingest::StoredEvent& line,
-                                                          const ClusterView& view);
 
 }  // namespace graftd::viz::eventlog

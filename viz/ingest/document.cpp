@@ -160,12 +160,6 @@ std::optional<LogDocument> parse_log_document(const json::object& object, std::s
   document.stream = first_scalar(object, {"stream"});
   document.timestamp = first_scalar(object, {"@timestamp", "timestamp", "time"});
   document.time_ns = parse_timestamp(document.timestamp);
-  if (!document.time_ns) {
-    // For a line without a timestamp, the tail collector (viz/sources/tail_collector.hpp) supplies
-    // an estimate. It is used for ordering and is not one of the fields that document_hash()
-    // hashes.
-    document.time_ns = parse_timestamp(first_scalar(object, {"stands_at"}));
-  }
   document.offset = get_uint(find_path(object, "offset"));
   if (!document.offset) {
     document.offset = get_uint(find_path(object, "log.offset"));

@@ -35,12 +35,6 @@ struct NodeChange {
   std::optional<MemberList> members;        // Set by a `config.change` event.
   bool started = false;                     // The process has started.
   bool stopped = false;                     // The process is shutting down or has exited.
-  // True if the node started with an empty log in term 0, so that the terms seen earlier are
-  // obsolete.
-  bool empty_state = false;
-  // True if the real commit and applied indexes may be higher than `commit_index` and
-  // `applied_index`.
-  bool is_lower_bound = false;
   bool operator==(const NodeChange&) const = default;
 };
 
@@ -54,18 +48,6 @@ struct FaultChange {
   std::string peer{};              // The other end of the affected link; empty for all links.
 };
 
-// What one node's hashicorp/raft log line reveals about another node (the peer), for example that
-// the peer granted a vote or is unreachable.
-struct PeerReport {
-  // The kinds of observation that a node can log about a peer.
-  // `granted_vote`: the peer voted for it.
-  // `is_follower`: the peer accepts its entries.
-  // `not_listening`: a connection to the peer was refused or had no route, so the peer is down.
-  enum class Kind : std::uint8_t { granted_vote, is_follower, not_listening };
-  Kind kind = Kind::not_listening;
-  std::string node;  // The peer's name.
-};
-
 // The sequence numbers of events that a node dropped or that never arrived: `from` through `to`,
 // inclusive.
 struct DroppedRange {
@@ -73,17 +55,9 @@ struct DroppedRange {
   std::uint64_t to = 0;
 };
 
-// The input format from which a StoredEvent was created.
-enum class Origin : std::uint8_t {
-  native,  // An event in graftd's own format (docs/reference/events.md).
-  hclog,   // A JSON log line of another program, normally in HashiCorp's hclog format.
-  text,    // Any other log line.
-};
-
 // vizor's common representation of a graftd event or another program's log line. Ingester creates
 // it, and the event log (viz/eventlog) orders and stores it.
 struct StoredEvent {
-  Origin origin = Origin::text;
   std::string cluster_id;  // Empty if unknown.
   std::string node;        // The name of the node, client or other source.
   // `node`, `incarnation` (which run of the process) and `seq` (the number within that run)
@@ -97,14 +71,14 @@ struct StoredEvent {
   std::int64_t wall_us = 0;       // The emitter's wall-clock time, since the Unix epoch.
   std::optional<std::int64_t> mono_us;  // The emitter's monotonic time.
   std::int64_t arrived_us = 0;          // The arrival time by vizor's clock.
-  std::string type;         // For example "role.change"; "log" for an unrecognized log line.
-  std::uint64_t term = 0;   // The node's Raft term; 0 if unknown.
-  std::string level;        // "trace", "debug", "info", "warn", "error" or "unknown".
-  std::string module;       // The component that emitted the event, for example "raft".
-  std::string caller;       // The source location, "file:line".
-  std::string message;      // The message of a log line; empty for a native event.
-  std::string description;  // A human-readable summary in one line.
-  std::string json;         // The event as a serialized JSON object.
+  std::string type;                     // For example "role.change"; "log" for a log line.
+  std::uint64_t term = 0;               // The node's Raft term; 0 if unknown.
+  std::string level;                    // "trace", "debug", "info", "warn", "error" or "unknown".
+  std::string module;                   // The component that emitted the event, for example "raft".
+  std::string caller;                   // The source location, "file:line".
+  std::string message;                  // The message of a log line; empty for a native event.
+  std::string description;              // A human-readable summary in one line.
+  std::string json;                     // The event as a serialized JSON object.
   // True if the event shows that its source is a Raft member and not, for example, a client.
   bool from_member = false;
   // True if the event arrived after later ones had already been released in order. Set by the event
@@ -112,18 +86,14 @@ struct StoredEvent {
   bool late = false;
   bool is_excerpt = false;  // The event was pulled, so a gap before its `seq` is not a loss.
   bool is_direct = false;   // The member itself pushed the event, and no log shipper.
-  // True if `change` was inferred from a log message and so may be wrong.
-  bool inferred = false;
   NodeChange change;
-  std::optional<FaultChange> fault;  // Set for `fault.begin` and `fault.end`.
-  std::optional<PeerReport> peer_report;
+  std::optional<FaultChange> fault;     // Set for `fault.begin` and `fault.end`.
   std::optional<DroppedRange> dropped;  // Set for `trace.gap`.
   // The input for the safety checker; nullopt for a log line. The event log moves it out when the
   // event arrives.
   std::optional<Event> check_event;
   // The input for the incident timeline, which consumes it in event-log order. nullopt for a log
-  // line, whose observations depend on the earlier lines and are derived later
-  // (viz/eventlog/log_observations.hpp).
+  // line.
   std::optional<timeline::Observation> observation;
 };
 

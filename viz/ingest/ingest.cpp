@@ -191,7 +191,7 @@ Ingester::Outcome Ingester::ingest_line(const LogDocument& document,
   if (is_native_event(object)) {
     return ingest_native(object, line, now_us, out);
   }
-  return accept_event(event_from_json_line(document, object, line, hclog_), now_us, out);
+  return accept_event(event_from_json_line(document, object, line), now_us, out);
 }
 
 Ingester::Outcome Ingester::accept_event(StoredEvent event,

@@ -3,7 +3,6 @@
 #include "viz/ingest/document.hpp"
 #include "viz/ingest/duplicates.hpp"
 #include "viz/ingest/event.hpp"
-#include "viz/ingest/hclog.hpp"
 #include "viz/ingest/json_splitter.hpp"
 
 #include <boost/json/object.hpp>
@@ -28,8 +27,8 @@
 //   event_description.hpp and fault_description.hpp describe it in English.
 // * A document from a log collector, which wraps a line of some program's output (document.hpp).
 //   Lines that Docker has split are rejoined first. The line may itself be a native event.
-//   Otherwise log_event.hpp converts it, and hclog.hpp infers Raft state from the JSON logs of
-//   hashicorp/raft.
+//   Otherwise log_event.hpp makes it an event of the type "log", which is shown but not
+//   interpreted.
 //
 // Collectors retry, and the same line may arrive by several routes, so duplicates are dropped
 // (duplicates.hpp): native events by their ID, and documents by a hash.
@@ -171,7 +170,6 @@ class Ingester {
   CrossPathDeduplicator cross_path_{cross_path_keys_max};
   LineReassembler reassembler_;
   std::size_t element_lines_ = 0;  // The documents plus log lines in the current element.
-  HclogParser hclog_;
   // The arrival time of each member's latest event.
   std::map<std::string, std::int64_t, std::less<>> member_last_seen_us_;
   std::string last_malformed_;

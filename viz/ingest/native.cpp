@@ -168,8 +168,7 @@ bool is_member_event(const StoredEvent& event) {
 }
 
 StoredEvent to_stored_event(Event event) {
-  StoredEvent stored{.origin = Origin::native,
-                     .cluster_id = event.cluster_id,
+  StoredEvent stored{.cluster_id = event.cluster_id,
                      .node = event.node,
                      .incarnation = event.incarnation,
                      .seq = event.seq,

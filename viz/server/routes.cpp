@@ -149,7 +149,6 @@ std::span<const Route> all_routes() {
       Route{"/log", Permission::ingest, post, adapt_handler<&Impl::handle_ingest>},
       Route{"/ingest", Permission::ingest, post, adapt_handler<&Impl::handle_ingest>},
       Route{"/api/command", Permission::command, post, adapt_handler<&Impl::handle_command>},
-      Route{"/api/explain", Permission::view, post, adapt_handler<&Impl::handle_explain>},
       Route{"/api/status", Permission::view, get, adapt_handler<&Impl::handle_status>},
       Route{"/api/events", Permission::view, get, adapt_handler<&Impl::handle_events>},
       Route{"/api/checks", Permission::view, get, adapt_handler<&Impl::handle_checks>},

@@ -52,7 +52,7 @@ http::ServerOptions make_http_options(const Options& options) {
   result.budget = make_client_budget(options);
   result.body_bytes_max = api_body_bytes_max;
   result.body_limit_for_path = [](const std::string& path) -> std::optional<std::size_t> {
-    if (path == "/log" || path == "/ingest" || path == "/api/explain" || path == "/api/store") {
+    if (path == "/log" || path == "/ingest" || path == "/api/store") {
       return ingest::body_bytes_max;
     }
     return std::nullopt;
@@ -211,7 +211,6 @@ void Server::Impl::shut_down() {
   ingest_worker.reset();
   command_worker.reset();
   store_threads.reset();
-  explain_worker.reset();
   ui_clients.clear();
   http_server.reset();
 }
@@ -254,10 +253,6 @@ void Server::Impl::open_sources() {
   const sources::Env env = source_env();
   if (options.docker) {
     sources.push_back(std::make_unique<sources::DockerCollector>(loop, *options.docker, env));
-  }
-  if (!options.tails.empty()) {
-    sources.push_back(std::make_unique<sources::TailCollector>(
-        loop, options.tails, options.journal.bytes_max, env));
   }
   if (!options.cluster.nodes.empty()) {
     start_pulling();

@@ -11,7 +11,6 @@
 #include "viz/server/ui_commands.hpp"
 #include "viz/sources/cluster_access.hpp"
 #include "viz/sources/docker_collector.hpp"
-#include "viz/sources/tail_collector.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -32,7 +31,7 @@
 //
 // One event loop thread owns the event log and all connections, so they need no locks. Slow work
 // runs on other threads, which post their results to the loop: parsing input (IngestWorker),
-// analyzing uploaded logs, requests to members, and commands from the web UI. Each has a bounded
+// requests to members, and commands from the web UI. Each has a bounded
 // queue, and a request that does not fit is rejected as busy.
 //
 // A periodic tick moves ordered events into the journal and sends updates to the web UI clients. A
@@ -52,7 +51,6 @@
 //   ui_commands.hpp     fault injection requested from the web UI
 //   store_proxy.hpp     requests to the key-value store with the viewer's permissions
 //   console.hpp         decoded values and reverts
-//   explain.hpp         analysis of uploaded log files
 //   assets.hpp          the static files of the web UI
 //   lesson_cluster.hpp  the interface to the simulated cluster of the Raft lessons
 //
@@ -89,8 +87,6 @@ struct Options {
   std::size_t open_files_max = 65536;
   // If set, the server follows the container logs of this Docker daemon.
   std::optional<sources::DockerOptions> docker;
-  // The log files to follow.
-  std::vector<sources::TailTarget> tails;
   // If set, accepted input is stored on disk and loaded again after a restart.
   std::optional<eventlog::EventFilesOptions> store;
   // Executes the fault injection commands from the web UI. If empty, commands to real nodes are

@@ -8,7 +8,6 @@
 #include "viz/eventlog/event_log.hpp"
 #include "viz/server/assets.hpp"
 #include "viz/server/authenticator.hpp"
-#include "viz/server/explain.hpp"
 #include "viz/server/ingest_worker.hpp"
 #include "viz/server/lesson_cluster.hpp"
 #include "viz/server/server.hpp"
@@ -146,9 +145,6 @@ struct Server::Impl : std::enable_shared_from_this<Impl> {
   // Otherwise it is validated and run on a worker thread. Responds with 403 if commands are
   // disabled.
   void handle_command(const http::Request& request, const http::Responder& respond);
-  // Handles POST /api/explain: analyzes the uploaded log files on a worker thread and responds with
-  // their incident timeline and events, or with a busy error if too many uploads are pending.
-  void handle_explain(http::Request request, const http::Responder& respond);
   // Handles POST /log and POST /ingest: queues the body for the ingest worker and, once it is
   // parsed, responds with the numbers of accepted, duplicate and malformed documents. Responds with
   // 429 if the queue is full.
@@ -221,7 +217,6 @@ struct Server::Impl : std::enable_shared_from_this<Impl> {
   std::optional<Authenticator> authenticator;  // nullopt if authentication is disabled.
   std::unique_ptr<http::Server> http_server;
   std::unique_ptr<IngestWorker> ingest_worker;
-  std::unique_ptr<net::Worker> explain_worker;  // Null until the first upload.
   std::unique_ptr<net::Worker> command_worker;  // Null if commands to nodes are disabled.
   sources::ClusterAccess cluster;
   StoreProxy store_proxy{cluster, options.archive};

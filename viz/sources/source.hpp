@@ -8,11 +8,9 @@
 #include <string>
 #include <string_view>
 
-// Sources bring logs into vizor from places other than its HTTP endpoints. They let vizor observe
-// programs that cannot post events themselves, including other Raft implementations.
+// Sources bring logs into vizor from places other than its HTTP endpoints.
 //
 //   DockerCollector  docker_collector.hpp  follows container logs through the Docker Engine API
-//   TailCollector    tail_collector.hpp    follows files, named pipes and standard input
 //   PullCollector    pull_collector.hpp    pulls the recent events of a graftd cluster
 //
 // Every source produces JSON documents, one per line, in the format that POST /log accepts, and
@@ -25,15 +23,15 @@
 //     instead of dropping lines or buffering without limit.
 //   - Input is untrusted, so frames, lines and buffers have size limits.
 //
-// DockerCollector and TailCollector start with a backlog of old lines from several logs, and use
+// DockerCollector starts with a backlog of old lines from several logs, and uses
 // TimeMerger (time_merge.hpp) to interleave them by timestamp.
 //
-// The parsers do no I/O and can be tested on their own: docker_lines.hpp, docker_responses.hpp, and
-// TailLineSplitter in tail_file.hpp. For the user's view, see docs/operations/log-collection.md.
+// The parsers do no I/O and can be tested on their own: docker_lines.hpp and docker_responses.hpp.
+// For the user's view, see docs/operations/log-collection.md.
 
 namespace graftd::viz::sources {
 
-// The base class of vizor's inputs other than HTTP, such as a followed file or Docker container
+// The base class of vizor's inputs other than HTTP, such as the Docker container
 // logs. It has no methods and exists only for ownership: a source starts working on the event
 // loop's thread when it is constructed and stops when it is destroyed.
 class Source {

@@ -25,7 +25,6 @@ void ActivityTracker::observe(const Observation& obs) {
     return;
   }
   MemberActivity& activity = found == members_.end() ? members_[obs.member] : found->second;
-  activity.regular = activity.regular || !obs.inferred;
   const std::int64_t at_us = obs.when.from_us;
   if (activity.last_active_us == 0 || at_us <= activity.last_active_us) {
     split_silence(activity, at_us);
@@ -101,14 +100,8 @@ std::int64_t ActivityTracker::silence_threshold_us(const MemberActivity& activit
   return activity.full_trace ? std::max(threshold_us_min, adaptive_us) : default_threshold_us;
 }
 
-bool ActivityTracker::emits_regularly(const std::string& member) const {
-  const auto found = members_.find(member);
-  return found != members_.end() && found->second.regular;
-}
-
-bool ActivityTracker::any_emits_regularly() const {
-  return std::any_of(
-      members_.begin(), members_.end(), [](const auto& item) { return item.second.regular; });
+bool ActivityTracker::has_events(const std::string& member) const {
+  return members_.contains(member);
 }
 
 bool ActivityTracker::would_detect_silence(const std::string& member,

@@ -36,11 +36,12 @@ class ActivityTracker {
   // Records that `obs.member` was active at the time of `obs`.
   void observe(const Observation& obs);
 
-  // Returns true if `member` has emitted graftd events, so that its silence is significant. Returns
-  // false for a member that is known only from text logs, which may stay silent for days.
-  bool emits_regularly(const std::string& member) const;
-  // Returns true if at least one member has emitted graftd events, as opposed to text logs only.
-  bool any_emits_regularly() const;
+  // Returns true if `member` has emitted any event.
+  bool has_events(const std::string& member) const;
+
+  // Returns true if no member has emitted an event.
+  bool empty() const { return members_.empty(); }
+
   // Returns true if a gap in the events of `member` from `from_us` to `to_us` would count as a
   // Silence, that is, if it is longer than the gaps that were normal for the member at `from_us`.
   // Returns false for an unknown member.
@@ -77,7 +78,6 @@ class ActivityTracker {
   };
 
   struct MemberActivity {
-    bool regular = false;      // Has emitted graftd events, not only text logs.
     bool full_trace = false;   // Has traced individual messages since its last start.
     bool is_complete = false;  // From here on, a gap means that the member emitted nothing.
     std::int64_t last_active_us = 0;

@@ -27,17 +27,12 @@ struct CauseEffects {
 // The causes that can explain an incident, most specific first. Slow requests, lag and clock drift
 // warnings are absent because they are as often the result of an outage as its cause.
 constexpr auto cause_effects = std::to_array<CauseEffects>({
-    {.cause = CauseCode::out_of_memory, .ends_process = true},
     {.cause = CauseCode::disk_full, .ends_process = true, .prevents_rejoining = true},
     {.cause = CauseCode::data_corrupt, .ends_process = true, .prevents_rejoining = true},
     {.cause = CauseCode::cluster_id_mismatch, .prevents_rejoining = true},
     {.cause = CauseCode::data_lost, .ends_process = true, .prevents_rejoining = true},
-    {.cause = CauseCode::member_removed, .ends_process = true, .prevents_rejoining = true},
-    {.cause = CauseCode::sealed, .prevents_rejoining = true},
     {.cause = CauseCode::peer_certificate, .prevents_rejoining = true},
     {.cause = CauseCode::wrong_address, .prevents_rejoining = true},
-    {.cause = CauseCode::unknown, .ends_process = true, .prevents_rejoining = true},
-    {.cause = CauseCode::dns},  // A pod's name also stops resolving because the pod has stopped.
     {.cause = CauseCode::process_paused, .stalls = true},
     {.cause = CauseCode::network_partition},
     {.cause = CauseCode::slow_link},
@@ -68,7 +63,6 @@ bool can_explain(const Finding& finding,
                  const Incident& incident,
                  std::int64_t now_us) {
   if (finding.cause != effects.cause || finding.severity == diagnosis::Severity::info ||
-      (finding.cause == CauseCode::unknown && !finding.is_exit_reason) ||
       (effects.stalls && finding.worst_us != 0 && finding.worst_us < disruptive_stall_us)) {
     return false;
   }
@@ -149,7 +143,7 @@ void set_explanation(Incident& incident, const Text& explanation) {
   incident.explanation = explanation;
 }
 
-// Removes a presumed exit, pause or partition from the kind, the title and the steps.
+// Removes a presumed pause or partition from the kind, the title and the steps.
 void retract_guess(Incident& incident) {
   const Symptom& symptom = incident.symptom;
   incident.kind = symptom.neutral_kind;
@@ -176,9 +170,8 @@ void adopt_findings(Incident& incident,
   constexpr std::size_t quoted_max = 3;
   const Symptom::Kind kind = incident.symptom.kind;
   const bool is_guess = !incident.symptom.neutral_title.empty();
-  const bool has_exited = kind == Symptom::Kind::shutdown ||
-                          (kind == Symptom::Kind::exit && (!is_guess || effects.ends_process));
-  if (is_guess && !has_exited && incident.cause != effects.cause) {
+  const bool has_exited = kind == Symptom::Kind::shutdown || kind == Symptom::Kind::exit;
+  if (is_guess && incident.cause != effects.cause) {
     retract_guess(incident);
   }
   if (effects.cause == CauseCode::slow_link) {

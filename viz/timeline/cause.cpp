@@ -50,19 +50,13 @@ Cause make_injected_cause(const CauseInput& input, CauseCode kind, const Observa
 // A leader transfers leadership without a request while its disk is full or its data is damaged.
 CauseCode transfer_reason(const CauseInput& input, const Observation& transfer) {
   const std::int64_t at_us = transfer.when.from_us;
-  return had_fault(input, input.member, at_us, "disk-full") ? CauseCode::disk_full
-         : had_fault(input, input.member, at_us, "damage")  ? CauseCode::data_corrupt
-                                                            : CauseCode::transferred;
-}
-
-// A leader logs its transfer only after its next disk write, so its successor may log first.
-bool precedes_takeover(const CauseInput& input,
-                       const Observation& obs,
-                       const LeadershipTransfer& transfer) {
-  const bool names_successor = input.raw.leader_after &&
-                               input.raw.leader_after->leader == transfer.to &&
-                               transfer.phase == LeadershipTransfer::Phase::done;
-  return obs.when.from_us <= input.until_us + (names_successor && obs.inferred ? 500 * ms : 0);
+  if (had_fault(input, input.member, at_us, "disk-full")) {
+    return CauseCode::disk_full;
+  }
+  if (had_fault(input, input.member, at_us, "damage")) {
+    return CauseCode::data_corrupt;
+  }
+  return CauseCode::transferred;
 }
 
 // Detects a requested shutdown. A leader first transfers leadership and logs its exit only after
@@ -72,7 +66,7 @@ std::optional<Cause> detect_shutdown(const CauseInput& input) {
       find_first_by_member<LeadershipTransfer>(
           input, [&](const Observation& obs, const LeadershipTransfer& body) {
             return body.phase != LeadershipTransfer::Phase::failed &&
-                   precedes_takeover(input, obs, body) &&
+                   obs.when.from_us <= input.until_us &&
                    transfer_reason(input, obs) == CauseCode::transferred;
           }) != nullptr;
   const std::int64_t latest_us = input.until_us + (is_transferring ? 1200 * ms : 0);
@@ -101,7 +95,7 @@ const Observation* find_last_transfer(const CauseInput& input) {
   for (const ObservationRecord& record : input.raw.records) {
     const auto* transfer = std::get_if<LeadershipTransfer>(&record.obs.body);
     if (transfer != nullptr && record.obs.member == input.member &&
-        precedes_takeover(input, record.obs, *transfer)) {
+        record.obs.when.from_us <= input.until_us) {
       last = transfer->phase == LeadershipTransfer::Phase::failed ? nullptr : &record.obs;
     }
   }
@@ -124,15 +118,6 @@ std::optional<Cause> detect_transfer(const CauseInput& input) {
     // The transfer target was not elected.
     return make_cause(input, transfer_reason(input, *transfer), *transfer);
   }
-  // Vault logs a request to step down, but not the successor.
-  if (transfer != nullptr && transfer->inferred &&
-      std::get<LeadershipTransfer>(transfer->body).to.empty() &&
-      input.raw.category == RawIncident::Category::leader) {
-    Cause cause = make_cause(input, CauseCode::transferred, *transfer);
-    cause.successor =
-        input.raw.leader_after && !still_leading ? input.raw.leader_after->leader : "";
-    return cause;
-  }
   if (!input.raw.leader_after || still_leading || (transfer == nullptr && campaign == nullptr)) {
     return std::nullopt;
   }
@@ -143,9 +128,9 @@ std::optional<Cause> detect_transfer(const CauseInput& input) {
   const bool target_won =
       transfer != nullptr &&
       std::get<LeadershipTransfer>(transfer->body).to == input.raw.leader_after->leader &&
-      (transfer->inferred || find_first<RoleChanged>(input, [&](const Observation& obs, auto&) {
-                               return obs.member == input.raw.leader_after->leader;
-                             }) == nullptr);
+      find_first<RoleChanged>(input, [&](const Observation& obs, auto&) {
+        return obs.member == input.raw.leader_after->leader;
+      }) == nullptr;
   return campaign != nullptr || target_won ? std::optional(cause) : std::nullopt;
 }
 
@@ -165,10 +150,9 @@ std::optional<Cause> detect_removal(const CauseInput& input) {
 }
 
 std::optional<Cause> detect_failure(const CauseInput& input) {
-  const Observation* exited =
-      find_first_by_member<Exited>(input, [](const Observation&, const Exited& body) {
-        return body.reason == Exited::Reason::failed || body.reason == Exited::Reason::unknown;
-      });
+  const Observation* exited = find_first_by_member<Exited>(
+      input,
+      [](const Observation&, const Exited& body) { return body.reason == Exited::Reason::failed; });
   if (exited == nullptr) {
     return std::nullopt;
   }
@@ -188,13 +172,6 @@ std::optional<Cause> detect_quorum_loss(const CauseInput& input) {
 
 // ---- The process is gone ----
 
-// Returns true if the member's own log continues after the incident and shows no start in it.
-bool returned_without_restart(const CauseInput& input) {
-  return input.cluster.is_inferred() && input.raw.to && input.raw.omitted == 0 &&
-         input.activity.last_active_us(input.member) >= input.raw.to->from_us &&
-         find_restart(input) == nullptr;
-}
-
 std::optional<Cause> detect_unlogged_restart(const CauseInput& input) {
   const Observation* exited = find_unlogged_exit(input.raw, input.member);
   return exited == nullptr
@@ -207,24 +184,18 @@ std::optional<Cause> detect_stop(const CauseInput& input) {
   if (const Observation* killed = find_fault(input, is_kill)) {
     return make_injected_cause(input, CauseCode::process_stopped, *killed);
   }
-  const Observation* timeout = find_peer_timeout(input);
   // A graftd member waits up to 0.6 s before it redials a closed connection, and an election can
   // be faster than that.
-  const bool awaits_redial = !input.cluster.is_inferred() &&
-                             !lost_connection_evidence(input).empty() &&
+  const bool awaits_redial = !lost_connection_evidence(input).empty() &&
                              !was_active_between(input, input.until_us, input.until_us + second);
   const std::int64_t latest_us = input.until_us + (awaits_redial ? second : 0);
   const Observation* refused =
       find_first<Connection>(input, [&](const Observation& obs, const Connection& connection) {
-        // When a partition heals, the member resets the connections that it has given up on.
-        const bool is_stale =
-            obs.inferred && timeout != nullptr && timeout->when.to_us + second < obs.when.from_us;
         return !connection.up && connection.peer == input.member && obs.when.from_us <= latest_us &&
                (connection.loss == Connection::Loss::refused ||
-                (connection.loss == Connection::Loss::reset && !is_stale));
+                connection.loss == Connection::Loss::reset);
       });
-  if (refused == nullptr || kept_running_after(input, *refused) ||
-      returned_without_restart(input)) {
+  if (refused == nullptr || kept_running_after(input, *refused)) {
     return std::nullopt;
   }
   // A firewall can refuse connections too. Only the member's own log shows the difference.
@@ -241,12 +212,8 @@ std::optional<Cause> detect_likely_stop(const CauseInput& input) {
   // The member was still active after the failover, so its stop did not cause the incident.
   const bool stopped_later =
       started != nullptr && was_active_between(input, input.until_us, started->when.from_us);
-  // Without a restart, output after the connections closed comes from the same process.
-  const bool kept_running =
-      started == nullptr && input.cluster.is_inferred() &&
-      input.activity.last_active_us(input.member) > input.raw.from.to_us + second;
-  if ((started == nullptr && lost_connections.empty()) || stopped_later || kept_running ||
-      returned_without_restart(input) || find_step_down(input) != nullptr ||
+  if ((started == nullptr && lost_connections.empty()) || stopped_later ||
+      find_step_down(input) != nullptr ||
       (lost_connections.empty() && exited_after_failover(input))) {
     return std::nullopt;
   }
@@ -282,32 +249,15 @@ std::optional<Cause> detect_slow_disk(const CauseInput& input) {
                           : CauseCode::slow_disk,
                       *role);
   }
-  // A slow write alone explains an incident only in text logs: a graftd leader keeps sending
-  // heartbeats while it writes, but an etcd leader does not.
-  constexpr std::int64_t stall_us_min = 500 * ms;
-  const Observation* slow =
-      find_first_by_member<SlowDisk>(input, [&](const Observation& obs, const SlowDisk& disk) {
-        return obs.inferred && disk.duration_us >= stall_us_min &&
-               obs.when.from_us <= input.until_us && end_time_us(obs) >= input.from_us;
-      });
-  // A process that is suspended during an fsync logs the whole pause as the duration of that fsync.
-  const auto covers_write = [&](const Observation& obs, const Paused&) {
-    return obs.when.from_us < end_time_us(*slow) && end_time_us(obs) > slow->when.from_us;
-  };
-  if (slow == nullptr || find_first_by_member<Paused>(input, covers_write) != nullptr) {
-    return std::nullopt;
-  }
-  Cause cause = make_cause(input, CauseCode::slow_disk, *slow);
-  cause.duration_us = std::get<SlowDisk>(slow->body).duration_us;
-  cause.since = slow->when.from_us < input.from_us ? slow->when : input.raw.from;
-  return cause;
+  // A slow write alone explains nothing, because a leader keeps sending heartbeats while it writes.
+  return std::nullopt;
 }
 
 // Infers a disk stall when the member answered vote requests but emitted no events. A node holds
 // back its events until the state that they describe is on disk.
 std::optional<Cause> detect_likely_disk_stall(const CauseInput& input) {
   const Observation* reply = find_vote_reply(input);
-  if (reply == nullptr || !input.activity.emits_regularly(input.member) ||
+  if (reply == nullptr || !input.activity.has_events(input.member) ||
       find_step_down(input) != nullptr || !lost_connection_evidence(input).empty()) {
     return std::nullopt;
   }
@@ -347,31 +297,17 @@ void measure_pause(Cause& cause, const Silence& silence, bool was_leader) {
   cause.duration_us = silence.to_us - from_us;
 }
 
-// Detects a pause from the member's own report, from late heartbeats, or from a silence after which
-// the member resumed.
+// Detects a pause from the member's own report, or from a silence after which the member resumed.
 std::optional<Cause> detect_pause(const CauseInput& input) {
   if (const Observation *pause_obs =
           find_first_by_member<Paused>(input, [&](const Observation& obs, const Paused&) {
             return obs.when.from_us <= input.until_us;
           })) {
-    Cause cause = make_cause(input, CauseCode::process_paused, *pause_obs, pause_obs->inferred);
-    const auto& paused = std::get<Paused>(pause_obs->body);
-    cause.duration_us = paused.is_lower_bound ? 0 : paused.duration_us;
+    Cause cause = make_cause(input, CauseCode::process_paused, *pause_obs);
+    cause.duration_us = std::get<Paused>(pause_obs->body).duration_us;
     return cause;
   }
-  const Observation* late = find_first_by_member<LateHeartbeat>(
-      input, [&](const Observation& obs, const LateHeartbeat& heartbeat) {
-        return heartbeat.delay_us >= second && obs.when.from_us <= input.until_us;
-      });
-  // Overload and slow disks delay heartbeats too. Only complete logs without other output from
-  // that time point to a pause.
-  if (late != nullptr && input.cluster.has_enough_logs() && input.cluster.voter_count() > 1 &&
-      !was_active_between(input, late->when.to_us + 500 * ms, end_time_us(*late) - 100 * ms)) {
-    Cause cause = make_cause(input, CauseCode::process_paused, *late, true);
-    cause.duration_us = std::get<LateHeartbeat>(late->body).delay_us;
-    return cause;
-  }
-  if (!input.activity.emits_regularly(input.member)) {
+  if (!input.activity.has_events(input.member)) {
     return std::nullopt;
   }
   // A leader that has stepped down is quiet until it campaigns, so ignore silence after that.
@@ -398,39 +334,6 @@ std::optional<Cause> detect_pause(const CauseInput& input) {
   if (!exited_after_failover(input)) {
     measure_pause(cause, *silence, was_leader);
   }
-  return cause;
-}
-
-// Infers a pause when connections to the member timed out but the member logged nothing. A
-// partitioned member would have reported lost connections or a lost leader.
-std::optional<Cause> detect_likely_pause(const CauseInput& input) {
-  const MemberInfo* member = input.cluster.find(input.member);
-  const Observation* timeout =
-      find_first<Connection>(input, [&](const Observation& obs, const Connection& connection) {
-        return !connection.up && connection.was_up && connection.peer == input.member &&
-               connection.loss == Connection::Loss::timeout && obs.when.from_us <= input.until_us;
-      });
-  if (!input.raw.to) {
-    return std::nullopt;
-  }
-  const std::int64_t resumed_us = input.raw.to->from_us;
-  // A running member may need this long to notice and log a partition.
-  constexpr std::int64_t unnoticed_us_max = 5 * second;
-  // The timeouts that a member logs on resuming are backdated into its pause, so they do not count.
-  const bool was_active =
-      std::ranges::any_of(input.raw.records, [&](const ObservationRecord& record) {
-        const Observation& obs = record.obs;
-        return obs.member == input.member && !std::holds_alternative<Connection>(obs.body) &&
-               obs.when.from_us > input.from_us + 100 * ms && obs.when.to_us < resumed_us - second;
-      });
-  // A log that ends before the incident says nothing about it.
-  const bool has_resumed = input.activity.last_active_us(input.member) > resumed_us - second;
-  if (member == nullptr || !member->has_log || timeout == nullptr || was_active || !has_resumed ||
-      resumed_us - input.from_us < unnoticed_us_max) {
-    return std::nullopt;
-  }
-  Cause cause = make_cause(input, CauseCode::process_paused, *timeout, true);
-  cause.duration_us = resumed_us - input.from_us;
   return cause;
 }
 
@@ -462,7 +365,7 @@ std::optional<Cause> detect_likely_partition(const CauseInput& input) {
   if (timeout != nullptr && campaign != nullptr) {
     return make_cause(input, CauseCode::network_partition, *campaign, true);
   }
-  if (!input.activity.emits_regularly(input.member) || !next_active_us ||
+  if (!input.activity.has_events(input.member) || !next_active_us ||
       *next_active_us >= input.until_us) {
     return std::nullopt;
   }
@@ -495,37 +398,16 @@ std::optional<Cause> detect_higher_term(const CauseInput& input) {
       !input.raw.leader_before) {
     return std::nullopt;
   }
-  const std::string term_source = std::get<RoleChanged>(step_down->body).term_source;
   const Observation* campaign =
       find_first<RoleChanged>(input, [&](const Observation& obs, const RoleChanged& role) {
         return role.role == Role::candidate && obs.member != input.member &&
                obs.term > input.raw.leader_before->term;
       });
+  if (campaign == nullptr) {
+    return std::nullopt;
+  }
   Cause cause = make_cause(input, CauseCode::deposed, *step_down);
-  cause.successor = campaign != nullptr ? campaign->member : term_source;
-  return cause.successor.empty() ? std::nullopt : std::optional(cause);
-}
-
-// Infers a transfer before a shutdown from a bystander's log: an election began without any sign of
-// trouble, and the old leader closed its connections just after it.
-std::optional<Cause> detect_likely_transfer(const CauseInput& input) {
-  const RawIncident& raw = input.raw;
-  if (raw.category != RawIncident::Category::leader || !raw.leader_after ||
-      raw.election_unobserved || raw.start_unknown || raw.leader_after->leader == input.member ||
-      !lacks_own_log(input) || input.until_us - input.from_us > 100 * ms) {
-    return std::nullopt;
-  }
-  const Observation* closed =
-      find_first<Connection>(input, [&](const Observation& obs, const Connection& connection) {
-        return obs.inferred && !connection.up && connection.peer == input.member &&
-               connection.loss == Connection::Loss::closed && obs.when.from_us > input.until_us &&
-               obs.when.from_us < input.until_us + second;
-      });
-  if (closed == nullptr) {
-    return std::nullopt;
-  }
-  Cause cause = make_cause(input, CauseCode::transferred, *closed, true);
-  cause.successor = raw.leader_after->leader;
+  cause.successor = campaign->member;
   return cause;
 }
 
@@ -557,9 +439,7 @@ Cause find_cause(const RawIncident& raw,
                                     detect_likely_stop,
                                     detect_pause,
                                     detect_likely_partition,
-                                    detect_likely_pause,
-                                    detect_higher_term,
-                                    detect_likely_transfer};
+                                    detect_higher_term};
   for (const auto& detect : detectors) {
     if (std::optional<Cause> cause = detect(input)) {
       return *cause;

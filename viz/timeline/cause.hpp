@@ -20,7 +20,7 @@ struct Cause {
   TimeRange since;      // When the member stopped serving.
   // The Observation::evidence references that support the cause.
   std::vector<std::string> evidence;
-  std::int64_t duration_us = 0;     // The length of the pause or disk stall; 0 if unknown.
+  std::int64_t duration_us = 0;     // The length of the pause; 0 if unknown.
   std::int64_t uncertainty_us = 0;  // The true duration may be shorter by up to this much.
   std::string detail;     // The exit error, or the kind of the injected fault; may be empty.
   std::string successor;  // The member that deposed the leader or was the target of its transfer.

@@ -32,10 +32,9 @@ void record_leader_loss(MemberInfo& member, const Observation& obs) {
   if (!loss || obs.when.from_us < loss->when.from_us) {
     const auto* following = std::get_if<Following>(&obs.body);
     loss = ContactLoss{.when = obs.when, .evidence = obs.evidence};
-    loss->start_unknown = following != nullptr && following->start_unknown;
     loss->noticed_us = obs.when.from_us + (following != nullptr ? following->duration_us : 0);
   }
-  loss->last_reported_us = obs.inferred ? 0 : std::max(loss->last_reported_us, obs.when.from_us);
+  loss->last_reported_us = std::max(loss->last_reported_us, obs.when.from_us);
 }
 
 void track_fault(std::set<std::string>& faults, const Fault& fault, std::size_t limit) {
@@ -51,7 +50,7 @@ void track_fault(std::set<std::string>& faults, const Fault& fault, std::size_t 
 bool has_outlived_loss(const MemberInfo& member, const Observation& obs) {
   return member.down && member.exited_us == 0 &&
          std::ranges::any_of(member.unreachable_from, [&](const auto& entry) {
-           return obs.when.from_us > entry.second.when.to_us + last_output_us(obs);
+           return obs.when.from_us > entry.second.when.to_us + last_output_us;
          });
 }
 
@@ -63,13 +62,10 @@ bool is_paused(const MemberInfo& member) {
 }
 
 // A leader that resumes after a pause does not know at once that it has been replaced, so it counts
-// as paused for a little longer. A graftd leader checks its quorum immediately and needs less time.
-constexpr std::int64_t leader_resume_grace_us = 500'000;
-constexpr std::int64_t graftd_leader_resume_grace_us = 100'000;
+// as paused for a little longer.
+constexpr std::int64_t leader_resume_grace_us = 100'000;
 
 }  // namespace
-
-std::int64_t last_output_us(const Observation& obs) { return obs.inferred ? 500 * ms : 50 * ms; }
 
 bool is_unavailable(const MemberState& state) {
   return state.role == MemberState::Role::down || state.role == MemberState::Role::unreachable ||
@@ -245,20 +241,20 @@ void Cluster::update(const Observation& obs) {
   }
   MemberInfo* member = find_or_add(obs.member);
   // The time of a slow write is so imprecise that it can precede the start of the process.
-  if (member == nullptr || (!obs.inferred && std::holds_alternative<SlowDisk>(obs.body) &&
-                            (!member->seen || member->down))) {
+  if (member == nullptr ||
+      (std::holds_alternative<SlowDisk>(obs.body) && (!member->seen || member->down))) {
     return;
   }
   if (!member->seen) {
     member->up_since_us = obs.when.from_us;
   }
-  inferred_ = inferred_ || obs.inferred;
   const bool resumed =
       std::holds_alternative<RoleChanged>(obs.body) || std::holds_alternative<Following>(obs.body);
   if (resumed && member->paused_until_us != 0 && obs.when.from_us >= member->paused_until_us) {
     member->up_since_us = std::exchange(member->paused_until_us, 0);
   }
-  member->has_log = member->seen = true;
+  member->has_log = true;
+  member->seen = true;
   member->silent = false;
   member->outlived_loss = member->outlived_loss || has_outlived_loss(*member, obs);
   member->down = is_trailing_output(*member, obs);
@@ -267,9 +263,9 @@ void Cluster::update(const Observation& obs) {
 }
 
 void Cluster::on(const Observation& obs, MemberInfo& member, const Started& started) {
-  has_seen_start_ = true;
   member.exited_us = 0;
-  member.shut_down = member.outlived_loss = false;
+  member.shut_down = false;
+  member.outlived_loss = false;
   member.role = MemberState::Role::follower;
   member.term = obs.term;
   member.following.clear();
@@ -278,11 +274,6 @@ void Cluster::on(const Observation& obs, MemberInfo& member, const Started& star
   member.isolated = false;
   member.unreachable_from.clear();
   member.pause_faults.clear();
-  for (MemberInfo& other : members_) {
-    if (inferred_) {
-      other.unreachable_from.erase(member.name);  // The new process has not contacted any peer yet.
-    }
-  }
   if (known_members_.empty() && !started.voters.empty()) {
     on_membership_change(
         {.added = {}, .promoted = {}, .removed = {}, .voters = started.voters, .members = {}});
@@ -322,8 +313,9 @@ void Cluster::on(const Observation& obs, MemberInfo& member, const Following& fo
   member.following = following.leader;
   if (following.leader.empty()) {
     // A leader never waits for another leader, so a member that reports none has stepped down.
-    member.role =
-        member.role == MemberState::Role::leader ? MemberState::Role::follower : member.role;
+    if (member.role == MemberState::Role::leader) {
+      member.role = MemberState::Role::follower;
+    }
     record_leader_loss(member, obs);
     return;
   }
@@ -390,23 +382,13 @@ void Cluster::on_connection(const Observation& obs, const Connection& connection
     peer->down = peer->down && peer->has_log;
     return;
   }
-  peer->seen = peer->seen || connection.was_up;
-  ContactLoss loss{.when = obs.when,
-                   .evidence = obs.evidence,
-                   .kind = connection.loss,
-                   .last_reported_us = 0,
-                   .was_up = connection.was_up};
+  const ContactLoss loss{.when = obs.when, .evidence = obs.evidence, .kind = connection.loss};
   const auto [known, added] = peer->unreachable_from.try_emplace(obs.member, loss);
-  const Connection::Loss previous_kind = known->second.kind;
-  if (!added &&
-      (previous_kind == Connection::Loss::other || previous_kind == Connection::Loss::closed)) {
-    loss.was_up = loss.was_up || known->second.was_up;
+  if (!added && known->second.kind == Connection::Loss::other) {
     known->second = loss;
   }
-  // When a partition heals, the peer resets the connections that it has given up on.
-  const bool is_stale_reset = obs.inferred && previous_kind == Connection::Loss::timeout;
   if (!peer->outlived_loss && (connection.loss == Connection::Loss::refused ||
-                               (connection.loss == Connection::Loss::reset && !is_stale_reset))) {
+                               connection.loss == Connection::Loss::reset)) {
     peer->down = true;
   }
 }
@@ -442,8 +424,7 @@ void Cluster::advance(std::int64_t now_us) {
     if (!member.leader_loss || now_us < member.leader_loss->noticed_us + election_us) {
       continue;
     }
-    if (member.leader_loss->last_reported_us != 0 &&
-        now_us - member.leader_loss->last_reported_us > report_expiry_us) {
+    if (now_us - member.leader_loss->last_reported_us > report_expiry_us) {
       member.leader_loss.reset();
       member.isolated = false;
     } else if (now_us - std::max(member.leader_loss->when.to_us, leader_since_us) >
@@ -467,7 +448,7 @@ bool Cluster::is_unavailable(const MemberInfo& member) const {
   return member.in_cluster && member.seen &&
          (member.down || member.silent || member.isolated || is_deposed(member) ||
           (!member.partition_faults.empty() && needs_peers) || !member.pause_faults.empty() ||
-          member.paused_until_us != 0 || is_unreachable(member));
+          member.paused_until_us != 0);
 }
 
 bool Cluster::is_reporting(const MemberInfo& member) {
@@ -505,7 +486,7 @@ std::vector<std::string> Cluster::voter_names() const {
 MissingVoters Cluster::missing_voters() const {
   MissingVoters missing;
   for (const MemberInfo& member : members_) {
-    if (member.is_voter && is_unavailable(member) && is_observable(member)) {
+    if (member.is_voter && is_unavailable(member)) {
       missing.names.push_back(member.name);
       missing.all_down = missing.all_down && is_proven_down(member);
       missing.all_shut_down = missing.all_shut_down && member.down && member.shut_down;
@@ -519,20 +500,17 @@ MissingVoters Cluster::missing_voters() const {
   return missing;
 }
 
-// Logs that start mid-run may not reveal the size of the cluster. In that case, assume that one
-// available voter is enough.
 bool Cluster::has_quorum() const {
   const std::size_t available = voter_count() - missing_voters().names.size();
-  const bool size_unknown = inferred_ && known_voters_.empty() && !has_seen_start_;
-  return available > (size_unknown ? 0 : voter_count() / 2);
+  return available > voter_count() / 2;
 }
 
 MemberState Cluster::state_of(const MemberInfo& member) const {
-  MemberState state{.role = member.role,
-                    .term = member.term,
-                    .partitioned = member.isolated || is_deposed(member) ||
-                                   !member.partition_faults.empty() || is_unreachable(member),
-                    .paused = is_paused(member)};
+  MemberState state{
+      .role = member.role,
+      .term = member.term,
+      .partitioned = member.isolated || is_deposed(member) || !member.partition_faults.empty(),
+      .paused = is_paused(member)};
   if (!member.in_cluster) {
     return {.role = MemberState::Role::absent};
   }
@@ -562,36 +540,6 @@ bool Cluster::can_observe(const MemberInfo& member) const {
   return member.has_log && member.in_cluster && !member.down && member.paused_until_us == 0;
 }
 
-// Returns true if every observing peer reports a connection timeout to `member` (or any error, if
-// the member is known to be running), and at least one of those peers can still reach most of the
-// others. Applies to text logs only.
-bool Cluster::is_unreachable(const MemberInfo& member) const {
-  if (!inferred_ || member.unreachable_from.empty()) {
-    return false;
-  }
-  bool any = false;
-  for (const MemberInfo& other : members_) {
-    if (other.name == member.name || !can_observe(other)) {
-      continue;
-    }
-    const auto loss = member.unreachable_from.find(other.name);
-    if (loss == member.unreachable_from.end() ||
-        (!member.outlived_loss &&
-         (!loss->second.was_up || loss->second.kind != Connection::Loss::timeout))) {
-      return false;
-    }
-    const auto lost_count = static_cast<std::size_t>(
-        std::count_if(members_.begin(), members_.end(), [&](const MemberInfo& peer) {
-          return peer.in_cluster && peer.paused_until_us == 0 &&
-                 peer.unreachable_from.contains(other.name);
-        }));
-    // A peer that has also lost its leader may be the partitioned one.
-    any = any || (lost_count <= std::max<std::size_t>(1, (voter_count() - 1) / 2) &&
-                  (has_enough_logs() || !other.following.empty()));
-  }
-  return any;
-}
-
 // Returns true if `leader` has no log, no observing member follows it, and at least one has lost
 // it.
 bool Cluster::is_lost_by_followers(const MemberInfo& leader) const {
@@ -610,28 +558,9 @@ bool Cluster::is_lost_by_followers(const MemberInfo& leader) const {
   return any;
 }
 
-// Returns true if the availability of `member` is known. Without a log of its own, that is the case
-// only while a running peer reports the member as unreachable.
-bool Cluster::is_observable(const MemberInfo& member) const {
-  return !inferred_ || member.has_log ||
-         std::any_of(members_.begin(), members_.end(), [&](const MemberInfo& other) {
-           return can_observe(other) && member.unreachable_from.contains(other.name);
-         });
-}
-
-bool Cluster::has_enough_logs() const {
-  const auto with_log =
-      static_cast<std::size_t>(std::count_if(members_.begin(), members_.end(), [](auto& member) {
-        return member.in_cluster && member.has_log;
-      }));
-  return !inferred_ || with_log > voter_count() / 2;
-}
-
 std::int64_t Cluster::resume_us(const MemberInfo& member) const {
   const bool is_leader = known_leader_ && known_leader_->leader == member.name;
-  return member.paused_until_us + (!is_leader  ? 0
-                                   : inferred_ ? leader_resume_grace_us
-                                               : graftd_leader_resume_grace_us);
+  return member.paused_until_us + (is_leader ? leader_resume_grace_us : 0);
 }
 
 std::optional<std::int64_t> Cluster::next_resume_us() const {

@@ -26,11 +26,8 @@ struct ContactLoss {
   std::string evidence;  // The Observation::evidence reference of the report.
   Connection::Loss kind = Connection::Loss::other;
   // When a graftd node last reported having no leader. A node repeats that report while it has none
-  // and may just stop when the leader is back, so the loss expires if it is not renewed. 0 means
-  // that the loss does not expire: text logs report the recovery explicitly.
+  // and may just stop when the leader is back, so the loss expires if it is not renewed.
   std::int64_t last_reported_us = 0;
-  bool was_up = false;          // A connection existed until `when`.
-  bool start_unknown = false;   // Contact was lost at an unknown time before `when`.
   std::int64_t noticed_us = 0;  // When the election timeout that began at `when` expired.
 };
 
@@ -41,7 +38,7 @@ struct MemberInfo {
   bool in_cluster = true;  // Belongs to the current configuration, as far as is known.
   bool is_voter = true;
   bool removed = false;    // Was removed; its reports of lost contact are ignored.
-  bool has_log = false;    // Its own events or log lines are part of the input.
+  bool has_log = false;    // Its own events are part of the input.
   bool seen = false;       // Is known to have run. Only such a member can become unavailable.
   bool down = false;       // Its process has exited or was killed.
   bool shut_down = false;  // Its last exit was requested.
@@ -132,10 +129,10 @@ class Cluster {
   // is cut off from its peers, or still acts as the leader of an old term. Returns false for a
   // member that is outside the cluster or has never run.
   bool is_unavailable(const MemberInfo& member) const;
-  // Returns true if `member` is in the cluster and is still supplying its own events or log lines:
+  // Returns true if `member` is in the cluster and is still supplying its own events:
   // it has supplied some, and has neither exited nor unexpectedly stopped emitting them.
   static bool is_reporting(const MemberInfo& member);
-  // Returns the number of cluster members that are still supplying their own events or log lines;
+  // Returns the number of cluster members that are still supplying their own events;
   // see is_reporting().
   std::size_t reporting_count() const;
   // Returns true if the last known leader is available and still acts as the leader. If its own log
@@ -145,23 +142,13 @@ class Cluster {
   std::size_t voter_count() const;
   // Returns the names of the voters in the current configuration, available or not.
   std::vector<std::string> voter_names() const;
-  // Returns the voters that are unavailable. With text logs, a voter without its own log is
-  // included only while a running member reports it as unreachable.
+  // Returns the voters that are unavailable.
   MissingVoters missing_voters() const;
-  // Returns true if a majority of the voters is available. If the input consists of text logs that
-  // do not reveal the cluster's size, returns true as long as any voter is available.
+  // Returns true if a majority of the voters is available.
   bool has_quorum() const;
   // Returns the current role, term and availability of each member, in the order of members().
   MemberStates states() const;
 
-  // Returns true if any observation came from a text log rather than from a graftd event. The logs
-  // of some members may then be missing.
-  bool is_inferred() const { return inferred_; }
-
-  // Returns true if the input is complete enough to assume that an unreported event did not happen.
-  // That is always so for graftd events. With text logs, the number of members that have a log must
-  // exceed half the number of voters.
-  bool has_enough_logs() const;
   // Returns the earliest time at which advance() will end a member's pause, or nullopt if no pause
   // with a known end is in progress. No observation marks the end of such a pause.
   std::optional<std::int64_t> next_resume_us() const;
@@ -178,9 +165,7 @@ class Cluster {
   bool is_deposed(const MemberInfo& member) const;
   MemberState state_of(const MemberInfo& member) const;
   bool can_observe(const MemberInfo& member) const;
-  bool is_unreachable(const MemberInfo& member) const;
   bool is_lost_by_followers(const MemberInfo& leader) const;
-  bool is_observable(const MemberInfo& member) const;
   std::int64_t resume_us(const MemberInfo& member) const;
 
   void on(const Observation& obs, MemberInfo& member, const Started& started);
@@ -203,13 +188,10 @@ class Cluster {
   std::set<std::string> known_members_;
   std::set<std::string> known_voters_;
   std::uint64_t config_index_ = 0;  // The log index of the newest applied membership change.
-  bool inferred_ = false;
-  bool has_seen_start_ = false;  // A Started observation has been applied.
 };
 
-// Returns by how many microseconds the last output of a process may seem to follow its exit, as its
-// peers saw it. This depends on how well the clocks of the source of `obs` are aligned.
-std::int64_t last_output_us(const Observation& obs);
+// The last event of a process may seem to follow its exit, as its peers saw it, by this much.
+inline constexpr std::int64_t last_output_us = 50 * ms;
 // Returns true if `state` is down, unreachable, partitioned or paused.
 bool is_unavailable(const MemberState& state);
 

@@ -75,9 +75,8 @@ bool mentions(const Observation& obs, const std::set<std::string>& members) {
 bool is_recovery_event(const Observation& obs) {
   return std::holds_alternative<LogTruncated>(obs.body) ||
          std::holds_alternative<SnapshotInstalled>(obs.body) ||
-         std::holds_alternative<Exited>(obs.body) ||
-         std::holds_alternative<LateHeartbeat>(obs.body) ||
-         std::holds_alternative<Paused>(obs.body) || std::holds_alternative<SlowDisk>(obs.body);
+         std::holds_alternative<Exited>(obs.body) || std::holds_alternative<Paused>(obs.body) ||
+         std::holds_alternative<SlowDisk>(obs.body);
 }
 
 // A member that joins within this time of the bootstrap or of the previous join is reported as part
@@ -88,12 +87,9 @@ constexpr std::int64_t repeat_window_us = 10 * second;
 
 // Returns true if `obs` becomes an incident of its own when it belongs to no other incident.
 bool is_minor_event(const Observation& obs) {
-  return std::holds_alternative<LeaderChanged>(obs.body) ||
-         std::holds_alternative<LogTruncated>(obs.body) ||
+  return std::holds_alternative<LogTruncated>(obs.body) ||
          std::holds_alternative<SnapshotInstalled>(obs.body) ||
-         std::holds_alternative<RequestsRejected>(obs.body) ||
          std::holds_alternative<EventGap>(obs.body) ||
-         std::holds_alternative<ClockJump>(obs.body) ||
          std::holds_alternative<InvariantViolated>(obs.body);
 }
 
@@ -232,16 +228,13 @@ std::vector<std::string> IncidentDetector::unavailable_members() const {
 // contact with the leader, or a leadership transfer began. Falls back to `obs` itself.
 ContactLoss IncidentDetector::earliest_leader_loss(const Observation& obs) const {
   ContactLoss first{.when = obs.when, .evidence = obs.evidence};
-  const auto* following = std::get_if<Following>(&obs.body);
-  first.start_unknown = following != nullptr && following->start_unknown;
   if (!cluster_.known_leader() || obs.when.from_us == 0) {
     return first;
   }
   const KnownLeader& known_leader = *cluster_.known_leader();
   constexpr std::int64_t related_window_us = 15 * second;
   const auto consider = [&](const ContactLoss& loss) {
-    const bool is_first = loss.when.from_us < first.when.from_us ||
-                          (loss.start_unknown && loss.when.from_us == first.when.from_us);
+    const bool is_first = loss.when.from_us < first.when.from_us;
     if (is_first && loss.when.to_us >= known_leader.since.from_us &&
         loss.when.from_us >= obs.when.from_us - related_window_us) {
       first = loss;
@@ -250,9 +243,8 @@ ContactLoss IncidentDetector::earliest_leader_loss(const Observation& obs) const
   // A graftd node wins only after a majority has lost the leader, so prefer the winner's time of
   // loss. Other members may have been partitioned earlier.
   const auto* role = std::get_if<RoleChanged>(&obs.body);
-  const MemberInfo* elected = role != nullptr && role->role == Role::leader && !obs.inferred
-                                  ? cluster_.find(obs.member)
-                                  : nullptr;
+  const MemberInfo* elected =
+      role != nullptr && role->role == Role::leader ? cluster_.find(obs.member) : nullptr;
   const bool lost_leader = elected != nullptr && elected->leader_loss;
   for (const MemberInfo& member : cluster_.members()) {
     // Ignore removed members, for which having no leader is normal.
@@ -327,17 +319,12 @@ void IncidentDetector::record_fault(const ObservationRecord& record, const Fault
 void append_record(RawIncident& raw, const ObservationRecord& record) {
   if (raw.records.size() < RawIncident::records_max) {
     raw.records.push_back(record);
-  } else {
-    ++raw.omitted;
   }
 }
 
 std::int64_t end_time_us(const Observation& obs) {
   if (const auto* slow = std::get_if<SlowDisk>(&obs.body)) {
     return obs.when.to_us + slow->duration_us;
-  }
-  if (const auto* late = std::get_if<LateHeartbeat>(&obs.body)) {
-    return obs.when.to_us + late->delay_us;
   }
   if (const auto* paused = std::get_if<Paused>(&obs.body)) {
     return obs.when.to_us + paused->duration_us;
@@ -369,7 +356,6 @@ RawIncident& IncidentDetector::open_incident(RawIncident::Category category,
                   .missing = {},
                   .states_before = states_before_recent_,
                   .records = {}};
-  raw.start_unknown = first.start_unknown;
   for (const FaultRecord& fault : faults_) {
     if (!fault.end || fault.end->obs.when.from_us >= first.when.from_us) {
       append_record(raw, fault.start);
@@ -397,10 +383,7 @@ void IncidentDetector::on_first_leader(const PriorState& before, const Observati
       std::find_if(recent_.begin(), recent_.end(), [](const ObservationRecord& record) {
         return std::holds_alternative<Started>(record.obs.body);
       });
-  // Some servers log their leader only when they lose it. The time of the election is then unknown.
-  constexpr std::int64_t imprecision_us_max = 2 * second;
-  const bool is_imprecise = obs.when.to_us - obs.when.from_us > imprecision_us_max;
-  if (is_imprecise || !is_initial_election(obs)) {
+  if (!is_initial_election(obs)) {
     return;
   }
   const Observation& first = started == recent_.end() ? obs : started->obs;
@@ -415,9 +398,6 @@ void IncidentDetector::on_first_leader(const PriorState& before, const Observati
 void IncidentDetector::on_new_leader(const PriorState& before, const Observation& obs) {
   RawIncident* raw = find_leaderless_incident();
   const bool unobserved = is_election_unobserved(obs);
-  if (is_leader_only_discovered(obs) && raw == nullptr && attach_to_outage(obs)) {
-    return;
-  }
   if (raw == nullptr) {
     raw = &open_incident(RawIncident::Category::leader, before, before.loss);
   }
@@ -455,7 +435,6 @@ void IncidentDetector::on_leader_lost(const PriorState& before, const KnownLeade
   }
   RawIncident& raw = open_incident(RawIncident::Category::leader, before, before.loss);
   raw.leader_before = leader;
-  raw.reported_by_followers = cluster_.is_inferred() && !cluster_.find(leader.leader)->has_log;
   add_unique(raw.members, leader.leader);
 }
 
@@ -520,7 +499,7 @@ void IncidentDetector::on_member_unavailable(const PriorState& before,
 }
 
 // If `obs` shows the exit of a follower that has been partitioned for a while, removes the follower
-// from that incident and returns true. Text logs cannot tell this from a host that reboots.
+// from that incident and returns true.
 bool IncidentDetector::end_partition_at_exit(const PriorState& before,
                                              const Observation& obs,
                                              const std::string& name) {
@@ -529,13 +508,17 @@ bool IncidentDetector::end_partition_at_exit(const PriorState& before,
   const auto* fault = std::get_if<Fault>(&obs.body);
   const bool is_killed =
       fault != nullptr && fault->active && is_kill(*fault) && contains_name(fault->members, name);
-  if (obs.inferred || !(member->down || is_killed) || !before.states[slot].partitioned) {
+  if (!(member->down || is_killed) || !before.states[slot].partitioned) {
     return false;
   }
-  return std::ranges::any_of(incidents_, [&](RawIncident& raw) {
-    return raw.category == RawIncident::Category::followers && !raw.to &&
-           obs.when.from_us - raw.from.to_us > merge_window_us && raw.awaited.erase(name) > 0;
-  });
+  for (RawIncident& raw : incidents_) {
+    if (raw.category == RawIncident::Category::followers && !raw.to &&
+        obs.when.from_us - raw.from.to_us > merge_window_us && raw.awaited.contains(name)) {
+      raw.awaited.erase(name);
+      return true;
+    }
+  }
+  return false;
 }
 
 // ---- Updating and closing incidents ----
@@ -568,7 +551,8 @@ void IncidentDetector::update_quorum(const TimeRange& when) {
       }
     }
     if (is_quorum_loss_refuted(raw)) {
-      raw.quorum_lost_at = raw.quorum_restored_at = std::nullopt;
+      raw.quorum_lost_at.reset();
+      raw.quorum_restored_at.reset();
       raw.missing = {};
       raw.members = {raw.leader_before->leader};
     }
@@ -592,29 +576,6 @@ bool IncidentDetector::is_recovered(const std::string& name) const {
          (!member->has_log || !member->following.empty() || is_stable);
 }
 
-// Turns a leader incident that only followers reported into a follower incident if the leader's own
-// log or another follower shows that the leader kept leading. The reporters were then the
-// unavailable ones.
-void IncidentDetector::reclassify(RawIncident& raw) const {
-  const std::string& leader = raw.leader_before->leader;
-  const auto lost_leader = [&](const std::string& name) {
-    return std::any_of(
-        raw.records.begin(), raw.records.end(), [&](const ObservationRecord& record) {
-          const auto* following = std::get_if<Following>(&record.obs.body);
-          return record.obs.member == name && following != nullptr && following->leader.empty();
-        });
-  };
-  const std::vector<MemberInfo>& members = cluster_.members();
-  const bool kept_leading =
-      std::any_of(members.begin(), members.end(), [&](const MemberInfo& member) {
-        return member.has_log && member.following == leader && !lost_leader(member.name);
-      });
-  if (raw.reported_by_followers && (cluster_.find(leader)->has_log || kept_leading)) {
-    raw.category = RawIncident::Category::followers;
-    raw.members.assign(raw.awaited.begin(), raw.awaited.end());
-  }
-}
-
 void IncidentDetector::close_recovered(const TimeRange& when) {
   for (RawIncident& raw : incidents_) {
     if (raw.to || raw.category == RawIncident::Category::first_leader ||
@@ -628,11 +589,12 @@ void IncidentDetector::close_recovered(const TimeRange& when) {
       raw.leader_after = cluster_.known_leader();  // The same leader continues.
       raw.leader_resumed_at = when;
       periods_.back().to_us = 0;
-      reclassify(raw);
     }
     if (raw.awaited.empty() &&
         (raw.category == RawIncident::Category::followers || raw.leader_after)) {
-      raw.leader_after = raw.leader_after ? raw.leader_after : cluster_.known_leader();
+      if (!raw.leader_after) {
+        raw.leader_after = cluster_.known_leader();
+      }
       raw.to = when;
     }
   }
@@ -688,8 +650,14 @@ std::vector<RawIncident> IncidentDetector::extract_finished(std::int64_t before_
   std::size_t excess = incidents_.size() - std::min(incidents_.size(), incidents_max);
   for (RawIncident& raw : incidents_) {
     const bool is_finished = raw.to && (raw.to->to_us < before_us || excess > 0);
-    excess -= is_finished && excess > 0 ? 1U : 0U;
-    (is_finished ? finished : remaining).push_back(std::move(raw));
+    if (!is_finished) {
+      remaining.push_back(std::move(raw));
+      continue;
+    }
+    finished.push_back(std::move(raw));
+    if (excess > 0) {
+      --excess;
+    }
   }
   incidents_ = std::move(remaining);
   return finished;
@@ -711,25 +679,14 @@ bool IncidentDetector::is_initial_election(const Observation& obs) const {
   if (change != nullptr && change->role == Role::leader) {
     return true;
   }
-  return std::any_of(recent_.begin(), recent_.end(), [&](const ObservationRecord& record) {
-    const auto* role = std::get_if<RoleChanged>(&record.obs.body);
-    const auto* vote = std::get_if<VoteCast>(&record.obs.body);
-    const bool is_election = (role != nullptr && role->role == Role::candidate) ||
-                             (vote != nullptr && vote->granted && !vote->pre_vote);
-    return obs.inferred ? is_election && record.obs.term == obs.term
-                        : std::holds_alternative<Started>(record.obs.body);
+  return std::ranges::any_of(recent_, [](const ObservationRecord& record) {
+    return std::holds_alternative<Started>(record.obs.body);
   });
 }
 
-// Returns true if few logs are available and the new leader is known only from a follower.
-bool IncidentDetector::is_leader_only_discovered(const Observation& obs) const {
-  return !cluster_.has_enough_logs() && std::holds_alternative<Following>(obs.body);
-}
-
-// Returns true if the input may be incomplete and shows no part in the election.
+// Returns true if `obs` names a leader of whose election the input shows no part.
 bool IncidentDetector::is_election_unobserved(const Observation& obs) const {
-  if (!std::holds_alternative<Following>(obs.body) ||
-      (obs.inferred && cluster_.has_enough_logs())) {
+  if (!std::holds_alternative<Following>(obs.body)) {
     return false;
   }
   return std::none_of(recent_.begin(), recent_.end(), [&](const ObservationRecord& record) {
@@ -738,22 +695,6 @@ bool IncidentDetector::is_election_unobserved(const Observation& obs) const {
                               (role != nullptr && role->role != Role::follower);
     return participated && record.obs.term == obs.term;
   });
-}
-
-// If `obs` comes from a member that finds a new leader on returning from an outage, records that
-// leader in the outage and returns true.
-bool IncidentDetector::attach_to_outage(const Observation& obs) {
-  const auto outage =
-      std::find_if(incidents_.rbegin(), incidents_.rend(), [&](const RawIncident& incident) {
-        return incident.category == RawIncident::Category::followers && !incident.to &&
-               incident.awaited.contains(obs.member);
-      });
-  if (outage == incidents_.rend()) {
-    return false;
-  }
-  outage->leader_after = cluster_.known_leader();
-  outage->election_unobserved = true;
-  return true;
 }
 
 // ---- Membership changes and other standalone events ----
@@ -783,7 +724,9 @@ void IncidentDetector::on_membership_change(const PriorState& before,
         std::any_of(affected.begin(), affected.end(), [&](const std::string& name) {
           return contains_name(incident.members, name);
         });
-    raw = is_bootstrap || is_continuation ? &incident : raw;
+    if (is_bootstrap || is_continuation) {
+      raw = &incident;
+    }
   }
   if (raw == nullptr) {
     raw = &open_incident(
@@ -806,15 +749,11 @@ void IncidentDetector::record_minor_event(const PriorState& before,
     on_membership_change(before, record, *change);
     return;
   }
-  if (const auto* alarm = std::get_if<QuotaAlarm>(&obs.body)) {
-    return on_quota_alarm(before, record, *alarm);
-  }
   if (!is_minor_event(obs)) {
     return;
   }
   for (RawIncident& raw : incidents_) {
     const bool is_continuation = raw.category == RawIncident::Category::minor_event &&
-                                 !std::holds_alternative<LeaderChanged>(obs.body) &&
                                  raw.records.back().obs.body.index() == obs.body.index() &&
                                  contains_name(raw.members, obs.member) &&
                                  obs.when.from_us - raw.to->to_us < repeat_window_us;
@@ -822,9 +761,7 @@ void IncidentDetector::record_minor_event(const PriorState& before,
       append_record(raw, record);
       raw.to = obs.when;
     }
-    // No other incident shows a leader that is known only by its announcement.
-    if (is_continuation ||
-        (is_relevant(raw, obs) && !std::holds_alternative<LeaderChanged>(obs.body))) {
+    if (is_continuation || is_relevant(raw, obs)) {
       return;
     }
   }
@@ -835,32 +772,11 @@ void IncidentDetector::record_minor_event(const PriorState& before,
   raw.to = obs.when;
 }
 
-// Opens an incident when the alarm is raised and closes it when the alarm is cleared. Every member
-// reports the alarm, so repeats are ignored.
-void IncidentDetector::on_quota_alarm(const PriorState& before,
-                                      const ObservationRecord& record,
-                                      const QuotaAlarm& alarm) {
-  const auto known =
-      std::find_if(incidents_.rbegin(), incidents_.rend(), [](const RawIncident& incident) {
-        return incident.category == RawIncident::Category::minor_event && !incident.to &&
-               std::holds_alternative<QuotaAlarm>(incident.records.front().obs.body);
-      });
-  if (known != incidents_.rend() && !alarm.active) {
-    known->to = record.obs.when;
-  } else if (known == incidents_.rend() && alarm.active) {
-    RawIncident& raw = open_incident(RawIncident::Category::minor_event,
-                                     before,
-                                     {.when = record.obs.when, .evidence = record.obs.evidence});
-    raw.records = {record};
-    raw.members = {alarm.member.empty() ? record.obs.member : alarm.member};
-  }
-}
-
 // ---- Choosing a cluster when the same servers belonged to several ----
 
 // If `obs` belongs to a cluster other than the reported one, applies it there and returns true.
 // Returns false if the caller must process `obs`, which includes observations without a cluster ID,
-// such as log lines and faults. May switch the reported cluster.
+// such as faults. May switch the reported cluster.
 bool IncidentDetector::route_to_other_cluster(const Observation& obs) {
   if (obs.member.empty()) {
     for (OtherCluster& other : other_clusters_) {
@@ -870,7 +786,9 @@ bool IncidentDetector::route_to_other_cluster(const Observation& obs) {
   if (obs.cluster_id.empty() || obs.member.empty()) {
     return false;
   }
-  cluster_id_ = cluster_id_.empty() ? obs.cluster_id : cluster_id_;
+  if (cluster_id_.empty()) {
+    cluster_id_ = obs.cluster_id;
+  }
   leave_other_clusters(obs);
   if (obs.cluster_id == cluster_id_) {
     return false;

@@ -106,9 +106,7 @@ class IncidentDetector {
   void on_first_leader(const PriorState& before, const Observation& obs);
   bool is_initial_election(const Observation& obs) const;
   void on_new_leader(const PriorState& before, const Observation& obs);
-  bool is_leader_only_discovered(const Observation& obs) const;
   bool is_election_unobserved(const Observation& obs) const;
-  bool attach_to_outage(const Observation& obs);
   void on_leader_lost(const PriorState& before, const KnownLeader& leader);
   void on_member_unavailable(const PriorState& before,
                              const Observation& obs,
@@ -118,16 +116,12 @@ class IncidentDetector {
                              const std::string& name);
   void update_quorum(const TimeRange& when);
   void close_recovered(const TimeRange& when);
-  void reclassify(RawIncident& raw) const;
   void start_leadership(const KnownLeader& known_leader);
   void end_leadership(const TimeRange& when);
   void on_membership_change(const PriorState& before,
                             const ObservationRecord& record,
                             const MembershipChanged& change);
   void record_minor_event(const PriorState& before, const ObservationRecord& record);
-  void on_quota_alarm(const PriorState& before,
-                      const ObservationRecord& record,
-                      const QuotaAlarm& alarm);
 
   RawIncident& open_incident(RawIncident::Category category,
                              const PriorState& before,

@@ -26,7 +26,6 @@ void record_vote(Election& election, const Observation& obs, const VoteCast& vot
                         vote.reject_reason == VoteCast::RejectReason::log_behind)) {
     election.reject_reason = vote.reject_reason;
     election.rejected_by = obs.member;
-    election.missing_entries = vote.missing_entries;
   }
 }
 
@@ -98,7 +97,6 @@ bool implies_leader(const Observation& obs) {
   const auto* following = std::get_if<Following>(&obs.body);
   return (change != nullptr && change->role == Role::leader) ||
          (following != nullptr && !following->leader.empty()) ||
-         std::holds_alternative<LeaderChanged>(obs.body) ||
          std::holds_alternative<LeaderContact>(obs.body);
 }
 
@@ -117,12 +115,6 @@ std::vector<Election> collect_elections(const RawIncident& raw) {
           role->role == Role::leader ? find_election(elections, obs.member, obs) : nullptr;
       if (won != nullptr) {
         add_voters(*won, obs, *role);
-      }
-    } else if (const auto* rejection = std::get_if<VoteRejected>(&obs.body)) {
-      Election* lost = find_election(elections, obs.member, obs);
-      if (lost != nullptr && !has_voted(*lost, rejection->from)) {
-        lost->votes.emplace_back(rejection->from, false);
-        lost->rejection_evidence.push_back(obs.evidence);
       }
     } else if (const auto* vote = std::get_if<VoteCast>(&obs.body)) {
       Election* election = find_election(elections, vote->candidate, obs, !vote->granted);
@@ -154,22 +146,21 @@ Election find_won_election(const RawIncident& raw, const std::vector<Election>& 
 }
 
 Text render_vote_request(const Election& election) {
-  Text text =
-      format_text("{} requested votes", {with_evidence(election.candidate, {election.evidence})});
+  const TextSpan candidate = with_evidence(election.candidate, {election.evidence});
   const std::vector<std::string> granted = filter_voters(election, true);
+  if (!granted.empty()) {
+    return format_text(
+        "{} requested votes, and {}.",
+        {candidate, with_evidence(format_voters(granted) + " agreed", election.grant_evidence)});
+  }
   const std::vector<std::string> rejected = filter_voters(election, false);
-  const Text outcome =
-      !granted.empty()
-          ? format_text(
-                ", and {}.",
-                {with_evidence(format_voters(granted) + " agreed", election.grant_evidence)})
-      : !rejected.empty()
-          ? format_text(
-                ". {}.",
-                {with_evidence(format_voters(rejected) + " refused", election.rejection_evidence)})
-          : format_text(".");
-  text.insert(text.end(), outcome.begin(), outcome.end());
-  return text;
+  if (!rejected.empty()) {
+    return format_text(
+        "{} requested votes. {}.",
+        {candidate,
+         with_evidence(format_voters(rejected) + " refused", election.rejection_evidence)});
+  }
+  return format_text("{} requested votes.", {candidate});
 }
 
 Text render_reject_reason(const Election& election) {
@@ -188,11 +179,7 @@ Text render_reject_reason(const Election& election) {
     case VoteCast::RejectReason::stale_term:
       return format_text("{} had a stale term.", {candidate});
     case VoteCast::RejectReason::log_behind:
-      return election.missing_entries == 0
-                 ? format_text("The log of {} was behind that of {}.", {candidate, voter})
-                 : format_text("{} was {} behind.",
-                               {candidate,
-                                plain(format_count(election.missing_entries, "entry", "entries"))});
+      return format_text("The log of {} was behind that of {}.", {candidate, voter});
   }
   return {};
 }
@@ -225,12 +212,11 @@ void LeaderlessDetector::observe(const Observation& obs) {
   if (const auto* change = std::get_if<RoleChanged>(&obs.body)) {
     observe(obs, *change);
   } else if (const auto* connection = std::get_if<Connection>(&obs.body)) {
-    connection->up ? void(unreachable_.erase(connection->peer))
-                   : insert_bounded(unreachable_, connection->peer);
-  } else if (const auto* failed = std::get_if<VoteRequestFailed>(&obs.body)) {
-    insert_bounded(unreachable_, failed->peer);
-  } else if (const auto* rejection = std::get_if<VoteRejected>(&obs.body)) {
-    insert_bounded(rejected_by_, rejection->from);
+    if (connection->up) {
+      unreachable_.erase(connection->peer);
+    } else {
+      insert_bounded(unreachable_, connection->peer);
+    }
   } else if (const auto* vote = std::get_if<VoteCast>(&obs.body);
              vote != nullptr && !vote->granted && candidates_.contains(vote->candidate)) {
     insert_bounded(rejected_by_, obs.member);
@@ -249,7 +235,9 @@ void LeaderlessDetector::observe(const Observation& obs, const RoleChanged& chan
   }
   to_ = obs.when;
   Candidate& candidate = candidates_[obs.member];
-  candidate.elections += change.role == Role::candidate && candidate.in_pre_vote ? 0 : 1;
+  if (change.role == Role::pre_candidate || !candidate.in_pre_vote) {
+    ++candidate.elections;
+  }
   candidate.in_pre_vote = change.role == Role::pre_candidate;
 }
 
@@ -282,7 +270,6 @@ std::optional<Incident> LeaderlessDetector::render(const Cluster& cluster) const
       .members = names,
       .leader = {},
       .no_writes_us = {},
-      .impact_known = false,
       .states_before = cluster.states(),
       .steps = {}};
   incident.symptom.kind = Symptom::Kind::no_contact;

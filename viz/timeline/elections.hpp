@@ -29,8 +29,6 @@ struct Election {
   // The most informative of the reported reasons for a rejection.
   VoteCast::RejectReason reject_reason = VoteCast::RejectReason::none;
   std::string rejected_by;  // The voter that gave `reject_reason`.
-  // For log_behind, the entries that the candidate lacked; 0 if unknown.
-  std::uint64_t missing_entries = 0;
 };
 
 // Returns the elections in the observations of `raw`, each with its votes, in the order in which
@@ -52,9 +50,9 @@ Text render_reject_reason(const Election& election);
 // of node0." Omits the voters if `election` has no granted votes.
 Text render_election_win(const Election& election, const KnownLeader& leader);
 
-// Detects input in which members campaign repeatedly and no leader ever appears, a common reason
-// for analyzing logs. If any leader is known, failed elections belong to the incident in which that
-// leader was lost, and this detector reports nothing.
+// Detects a recording in which members campaign repeatedly and no leader ever appears. If any
+// leader is known, failed elections belong to the incident in which that leader was lost, and this
+// detector reports nothing.
 class LeaderlessDetector {
  public:
   // Creates a detector. `members_max` limits each of the lists that it keeps: the candidates, the

@@ -15,8 +15,7 @@ bool was_available(const CauseInput& input, const std::string& name, std::int64_
   }
   // Require a long silence, because a member without a leader is quiet until it campaigns.
   const std::optional<Silence> silence = input.activity.longest_silence(name, at_us, at_us + 1);
-  if (input.activity.emits_regularly(name) && silence &&
-      silence->to_us - silence->from_us > ActivityTracker::default_threshold_us) {
+  if (silence && silence->to_us - silence->from_us > ActivityTracker::default_threshold_us) {
     return false;
   }
   const std::vector<MemberInfo>& members = input.cluster.members();
@@ -27,7 +26,9 @@ bool was_available(const CauseInput& input, const std::string& name, std::int64_
       members.begin());
   const MemberStates* states = &input.raw.states_before;
   for (const ObservationRecord& record : input.raw.records) {
-    states = record.obs.when.from_us <= at_us ? &record.states : states;
+    if (record.obs.when.from_us <= at_us) {
+      states = &record.states;
+    }
   }
   return slot >= states->size() || !is_unavailable((*states)[slot]);
 }
@@ -50,33 +51,6 @@ bool missed_election(const CauseInput& input) {
   const std::optional<KnownLeader>& after = input.raw.leader_after;
   return after && after->leader != input.member &&
          last_campaign_us(input, input.member) > after->since.to_us + 200 * ms;
-}
-
-// Returns true if the peer `name` is known to have run while it had no contact with the leader.
-bool ran_without_leader(const CauseInput& input,
-                        const std::string& name,
-                        const Observation& step_down) {
-  if (input.activity.emits_regularly(name)) {
-    // was_quorum_available() rules out a silence that has ended, and this one that has not.
-    return input.activity.last_active_us(name) >= step_down.when.from_us;
-  }
-  // Every step-down makes followers campaign, and a stalled follower reports timeouts when it
-  // resumes. Only a follower that did both, and campaigned promptly, was cut off.
-  const bool timed_out =
-      find_first<Connection>(input,
-                             [&](const Observation& obs, const Connection& connection) {
-                               return obs.member == name && connection.peer == input.member &&
-                                      !connection.up;
-                             }) != nullptr ||
-      find_first<VoteRequestFailed>(input,
-                                    [&](const Observation& obs, const VoteRequestFailed& failed) {
-                                      return obs.member == name && failed.peer == input.member;
-                                    }) != nullptr;
-  return timed_out &&
-         find_first<RoleChanged>(input, [&](const Observation& obs, const RoleChanged& change) {
-           return obs.member == name && change.role != Role::follower &&
-                  obs.when.from_us < step_down.when.to_us + 2 * second;
-         }) != nullptr;
 }
 
 }  // namespace
@@ -142,7 +116,9 @@ bool were_peers_running(const CauseInput& input, const Observation& step_down) {
   const std::vector<std::string>& voters = input.raw.voters;
   const auto running =
       static_cast<std::size_t>(std::ranges::count_if(voters, [&](const std::string& name) {
-        return name != input.member && ran_without_leader(input, name, step_down);
+        // was_quorum_available() rules out a silence that has ended, and this one that has not.
+        return name != input.member &&
+               input.activity.last_active_us(name) >= step_down.when.from_us;
       }));
   return missed_election(input) || (running > 0 && 2 * (running + 1) > voters.size());
 }
@@ -156,7 +132,7 @@ bool kept_running_after(const CauseInput& input, const Observation& loss) {
     if (std::holds_alternative<Started>(obs.body) || std::holds_alternative<Exited>(obs.body)) {
       return false;
     }
-    if (obs.when.from_us > loss.when.to_us + last_output_us(obs)) {
+    if (obs.when.from_us > loss.when.to_us + last_output_us) {
       return true;
     }
   }

@@ -1,5 +1,7 @@
 #include "viz/timeline/format.hpp"
 
+#include "core/list_text.hpp"
+
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -88,6 +90,13 @@ std::string format_count(std::uint64_t count, std::string_view singular, std::st
   return fmt::format("{} {}", format_count(count), count == 1 ? singular : plural);
 }
 
+std::string form_of_be(std::size_t count, bool is_present) {
+  if (is_present) {
+    return count > 1 ? "are" : "is";
+  }
+  return count > 1 ? "were" : "was";
+}
+
 std::string capitalize(std::string text) {
   if (!text.empty()) {
     text.front() = static_cast<char>(std::toupper(static_cast<unsigned char>(text.front())));
@@ -98,15 +107,12 @@ std::string capitalize(std::string text) {
 std::string format_list(const std::vector<std::string>& names) {
   constexpr std::size_t unabridged_max = 5;
   constexpr std::size_t abridged_count = 3;
-  const std::size_t shown = names.size() > unabridged_max ? abridged_count : names.size();
-  std::string text;
-  for (std::size_t i = 0; i < shown; ++i) {
-    text += i == 0 ? "" : i + 1 == names.size() ? " and " : ", ";
-    text += names[i];
+  if (names.size() <= unabridged_max) {
+    return list_text(names);
   }
-  return shown == names.size()
-             ? text
-             : fmt::format("{} and {} others", text, format_count(names.size() - abridged_count));
+  std::vector<std::string> shown(names.begin(), names.begin() + abridged_count);
+  shown.push_back(format_count(names.size() - abridged_count) + " others");
+  return list_text(shown);
 }
 
 TextSpan plain(std::string text) { return {.text = std::move(text), .evidence = {}}; }

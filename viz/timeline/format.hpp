@@ -13,8 +13,7 @@
 
 namespace graftd::viz::timeline {
 
-// Lower and upper bounds of a duration, in microseconds. Between two timestamps that have a
-// resolution of one second, the bounds differ by up to two seconds.
+// Lower and upper bounds of a duration, in microseconds.
 struct DurationRange {
   std::int64_t min_us = 0;
   std::int64_t max_us = 0;
@@ -35,6 +34,8 @@ std::string format_duration(std::int64_t us);
 std::string format_count(std::uint64_t count);
 // Formats `count` followed by the matching form of a noun: "no votes", "one vote", "112 votes".
 std::string format_count(std::uint64_t count, std::string_view singular, std::string_view plural);
+// Returns the form of "to be" for `count` subjects: "is", "are", "was" or "were".
+std::string form_of_be(std::size_t count, bool is_present);
 // Returns `text` with its first character converted to ASCII uppercase.
 std::string capitalize(std::string text);
 // Joins `names` into an English list: "node0, node1 and node2". More than five names are abridged:
@@ -43,7 +44,7 @@ std::string format_list(const std::vector<std::string>& names);
 
 // Returns a text span without links or emphasis.
 TextSpan plain(std::string text);
-// Returns a text span that links to the events or log lines in `evidence` (Observation::evidence
+// Returns a text span that links to the events in `evidence` (Observation::evidence
 // references). Empty and duplicate references are dropped.
 TextSpan with_evidence(std::string text, const std::vector<std::string>& evidence);
 // Returns a text span that is displayed with emphasis.

@@ -19,7 +19,7 @@ bool is_spurious(const IncidentAnalysis& analysis) {
     return true;
   }
   // While a cluster forms, a member may give up the empty one that it has just created.
-  if (!analysis.ctx.cluster.is_inferred() && raw.voters.size() == 1 && raw.leader_before &&
+  if (raw.voters.size() == 1 && raw.leader_before &&
       find_unlogged_exit(raw, analysis.subject) != nullptr &&
       raw.from.from_us - raw.leader_before->since.from_us < 10 * second) {
     return true;
@@ -31,16 +31,9 @@ bool is_spurious(const IncidentAnalysis& analysis) {
   const bool is_short = raw.to->from_us - raw.from.from_us < duration_us_min;
   const bool is_delivery_delay =
       analysis.cause.kind == CauseCode::unknown &&
-      analysis.ctx.activity.emits_regularly(analysis.subject) &&
+      analysis.ctx.activity.has_events(analysis.subject) &&
       !analysis.ctx.activity.longest_silence(analysis.subject, raw.from.from_us, raw.to->from_us);
-  // With few logs, a short outage may mean that the reporting member was itself partitioned and
-  // lost its peers one after another.
-  constexpr std::int64_t doubtful_us_max = 2'000'000;
-  const bool is_doubtful = !analysis.is_leader_incident() &&
-                           analysis.cause.kind == CauseCode::unknown &&
-                           !analysis.ctx.cluster.has_enough_logs() &&
-                           raw.to->from_us - raw.from.from_us < doubtful_us_max;
-  return (is_short && !is_start_unobserved(analysis)) || is_delivery_delay || is_doubtful;
+  return (is_short && !is_start_unobserved(analysis)) || is_delivery_delay;
 }
 
 Level incident_level(const IncidentAnalysis& analysis) {
@@ -89,21 +82,20 @@ MemberStates pad_states(MemberStates states, const Cluster& cluster) {
 
 }  // namespace
 
+bool is_start_unobserved(const IncidentAnalysis& analysis) {
+  return find_unlogged_exit(analysis.raw) != nullptr;
+}
+
+bool has_subject_log(const IncidentAnalysis& analysis) {
+  const MemberInfo* member = analysis.ctx.cluster.find(analysis.subject);
+  return member != nullptr && member->has_log;
+}
+
 bool has_all_voter_logs(const IncidentAnalysis& analysis) {
   const std::vector<MemberInfo>& members = analysis.ctx.cluster.members();
   return std::all_of(members.begin(), members.end(), [](const MemberInfo& member) {
     return member.has_log || !member.in_cluster || !member.is_voter;
   });
-}
-
-bool is_election_time_unknown(const IncidentAnalysis& analysis) {
-  const RawIncident& raw = analysis.raw;
-  return analysis.term_changed() && raw.leader_after->leader != analysis.subject &&
-         analysis.cause.kind != CauseCode::shutdown &&
-         std::any_of(raw.records.begin(), raw.records.end(), [&](const ObservationRecord& record) {
-           return record.obs.inferred && record.obs.member == analysis.subject &&
-                  record.obs.evidence == raw.leader_after->evidence;
-         });
 }
 
 std::size_t slot_of(const Cluster& cluster, const std::string& name) {
@@ -143,11 +135,8 @@ const ObservationRecord* find_recovery(const IncidentAnalysis& analysis, const s
     const MemberState& state = record.states[slot];
     was_unavailable = was_unavailable || is_unavailable(state);
     const auto* following = std::get_if<Following>(&record.obs.body);
-    const auto* role = std::get_if<RoleChanged>(&record.obs.body);
-    const bool is_leader =
-        analysis.ctx.cluster.is_inferred() && role != nullptr && role->role == Role::leader;
-    const bool reports_leader = record.obs.member == name &&
-                                (is_leader || (following != nullptr && !following->leader.empty()));
+    const bool reports_leader =
+        record.obs.member == name && following != nullptr && !following->leader.empty();
     const bool lacks_log = !analysis.ctx.cluster.members()[slot].has_log;
     if (was_unavailable && !is_unavailable(state) && state.term >= term &&
         (reports_leader || lacks_log)) {
@@ -223,14 +212,8 @@ std::optional<Incident> render_incident(const RawIncident& raw, const RenderCont
     incident.leader = leader->leader;
     incident.term = leader->term;
   }
-  incident.impact_known =
-      is_impact_known(analysis) &&
-      (write_outage(analysis) || kept_quorum(analysis) || analysis.is_initialization());
-  if (is_end_unobserved(analysis)) {
-    incident.to.reset();
-  }
   if (const std::optional<DurationRange> outage = write_outage(analysis);
-      outage && incident.impact_known) {
+      outage && !raw.election_unobserved) {
     incident.no_writes_us = (outage->min_us + outage->max_us) / 2;
   }
   incident.states_before = pad_states(raw.states_before, ctx.cluster);

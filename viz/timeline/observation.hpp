@@ -9,9 +9,9 @@
 #include <variant>
 #include <vector>
 
-// Observations are the input of the incident timeline. Both graftd's events and the text logs of
-// other Raft systems are converted to observations, so that one analysis serves all of them. In the
-// comments below, "the member" is the one that reported the observation (Observation::member).
+// Observations are the input of the incident timeline. Each is what one event says about
+// availability or leadership. In the comments below, "the member" is the one that reported the
+// observation (Observation::member).
 
 namespace graftd::viz::timeline {
 
@@ -21,7 +21,7 @@ inline constexpr std::int64_t ms = 1000;
 inline constexpr std::int64_t second = 1000 * ms;
 
 // A point in time that is known only to lie between two bounds, in microseconds since the Unix
-// epoch. The bounds are equal for an exact timestamp and differ for a log that has whole seconds.
+// epoch. The bounds are equal for an exact timestamp and differ for a periodic measurement.
 struct TimeRange {
   std::int64_t from_us = 0;
   std::int64_t to_us = 0;
@@ -45,15 +45,14 @@ struct Started {
 // Observation body: the member's process exited. A killed process logs no exit, so its exit can
 // only be inferred (Reason::unlogged).
 struct Exited {
-  // Why the process exited: it was asked to stop, was removed from the cluster, hit an error, or
-  // gave no reason. `unlogged` means that the exit is inferred from a later restart or from the
-  // member's appearance in another cluster.
-  enum class Reason : std::uint8_t { requested, removed, failed, unknown, unlogged };
-  Reason reason = Reason::unknown;
+  // Why the process exited: it was asked to stop, or it failed. `unlogged` means that the exit is
+  // inferred from the member's appearance in another cluster.
+  enum class Reason : std::uint8_t { requested, failed, unlogged };
+  Reason reason = Reason::failed;
   std::string error;  // The error message that the process logged; may be empty.
-  // The requested action. Vault stops Raft when it is sealed, and once at the end of its
-  // initialization, although its process keeps running. So does graftd to reload a damaged state.
-  enum class Request : std::uint8_t { stop, seal, initialize, reload };
+                      // The requested action. To reload a damaged state, a member restarts within
+                      // its process.
+  enum class Request : std::uint8_t { stop, reload };
   Request request = Request::stop;
 };
 
@@ -67,7 +66,6 @@ struct RoleChanged {
     unknown,
     higher_term,         // The member saw a higher term.
     quorum_lost,         // The leader could not reach a quorum.
-    transferred,         // The leader stepped down during its own leadership transfer.
     transfer_requested,  // The leader asked this member to campaign (TimeoutNow).
     disk_stalled,        // The leader's disk stopped responding.
     removed,             // The member was removed from the cluster.
@@ -76,24 +74,14 @@ struct RoleChanged {
   Role role = Role::follower;
   Reason reason = Reason::unknown;
   std::vector<std::string> votes;  // For a new leader, the members that voted for it.
-  std::string term_source;         // For higher_term, the member that sent the term, if known.
 };
 
 // Observation body: the member reports its current leader, or that it has none.
 struct Following {
   std::string leader;  // Empty if the member has no leader.
-  // True if `leader` is empty and the member lost its leader at an unknown earlier time.
-  bool start_unknown = false;
   // How long it has had this leader, or how long it waited for one; 0 if not reported.
   std::int64_t duration_us = 0;
   std::vector<std::string> voters{};  // The voters in its configuration; empty if not reported.
-};
-
-// Observation body: the member learned that a different leader took over or that the same one was
-// reelected. Neither the term nor the length of the leaderless period is known.
-struct LeaderChanged {
-  std::string leader;
-  std::string previous_leader;
 };
 
 // Observation body: the member received a message from the leader of its term, but the event does
@@ -114,19 +102,6 @@ struct VoteCast {
   bool granted = false;
   bool pre_vote = false;  // The request was a pre-vote.
   RejectReason reject_reason = RejectReason::none;
-  // For log_behind, the entries that the candidate lacked; 0 if unknown.
-  std::uint64_t missing_entries = 0;
-};
-
-// Observation body: the member is a candidate, and the voter `from` rejected its vote request. The
-// voter's own VoteCast, if its log is available, also gives the reason.
-struct VoteRejected {
-  std::string from;
-};
-
-// Observation body: the member is a candidate and could not deliver its vote request to `peer`.
-struct VoteRequestFailed {
-  std::string peer;
 };
 
 // Observation body: the member received a vote or pre-vote reply from `from`, which proves that
@@ -150,14 +125,13 @@ struct Connection {
   std::string peer;
   bool up = false;
   Loss loss = Loss::other;  // Meaningful only if `up` is false.
-  bool was_up = false;      // A connection existed until this loss, so the peer had been running.
 };
 
-// Observation body: the member is the leader and started, completed or aborted a leadership
+// Observation body: the member is the leader and started or aborted a leadership
 // transfer to the member `to` (thesis §3.10).
 struct LeadershipTransfer {
-  enum class Phase : std::uint8_t { started, done, failed };
-  std::string to;  // Empty if the log does not name the successor.
+  enum class Phase : std::uint8_t { started, failed };
+  std::string to;
   Phase phase = Phase::started;
 };
 
@@ -176,8 +150,7 @@ struct MembershipChanged {
 };
 
 // Observation body: the member discarded `count` uncommitted Raft log entries, starting at
-// `first_index`. If a text log does not state the number, `count` is estimated from the member's
-// last logged index, and is 0 if no estimate is possible.
+// `first_index`.
 struct LogTruncated {
   std::uint64_t first_index = 0;
   std::uint64_t count = 0;
@@ -189,40 +162,15 @@ struct SlowDisk {
   std::int64_t duration_us = 0;
 };
 
-// Observation body: the member is the leader and sent a heartbeat to the follower `to` late by
-// `delay_us` microseconds. The leader does not know the reason.
-struct LateHeartbeat {
-  std::string to;
-  std::int64_t delay_us = 0;
-};
-
 // Observation body: the member's process did not run for `duration_us` microseconds from the time
 // of the observation and then resumed. It was suspended or starved of CPU.
 struct Paused {
   std::int64_t duration_us = 0;
-  bool is_lower_bound = false;  // The true start is unknown, so the pause may have been longer.
 };
 
 // Observation body: the member was far behind and installed a snapshot from the leader `from`.
 struct SnapshotInstalled {
   std::string from;
-  std::uint64_t bytes = 0;  // The size of the snapshot; 0 if not reported.
-  // How long the transfer took; 0 if not reported.
-  std::int64_t duration_us = 0;
-};
-
-// Observation body: the member rejected client requests, for example because it was overloaded, had
-// no leader or had no space.
-struct RequestsRejected {
-  std::uint64_t requests = 1;
-  std::string reason;
-};
-
-// Observation body: the storage quota alarm (etcd's NOSPACE) was raised or cleared. While the alarm
-// is active, the whole cluster rejects new data.
-struct QuotaAlarm {
-  bool active = false;
-  std::string member;  // The member that reached its quota; empty means the reporting member.
 };
 
 // Observation body: the outcome and latency of one client write. The time of the observation is the
@@ -230,7 +178,7 @@ struct QuotaAlarm {
 struct ClientWrite {
   // The result that the client received. After `unknown`, the write may or may not have been
   // applied.
-  enum class Outcome : std::uint8_t { committed, rejected, unknown };
+  enum class Outcome : std::uint8_t { committed, unknown };
   Outcome outcome = Outcome::committed;
   std::int64_t duration_us = 0;
 };
@@ -250,12 +198,6 @@ struct EventGap {
   std::uint64_t events = 0;
 };
 
-// Observation body: the member's wall clock jumped, or is off, by `offset_us` microseconds.
-struct ClockJump {
-  std::int64_t offset_us = 0;
-  bool likely_time_zone = false;  // The offset is a multiple of 15 minutes.
-};
-
 // Observation body: a checker found a violation of a Raft safety invariant.
 struct InvariantViolated {
   std::string invariant;  // The name of the invariant.
@@ -268,39 +210,31 @@ using Body = std::variant<Alive,
                           Exited,
                           RoleChanged,
                           Following,
-                          LeaderChanged,
                           LeaderContact,
                           VoteCast,
-                          VoteRejected,
                           VoteReplyReceived,
-                          VoteRequestFailed,
                           Connection,
                           LeadershipTransfer,
                           MembershipChanged,
                           LogTruncated,
                           SlowDisk,
-                          LateHeartbeat,
                           Paused,
                           SnapshotInstalled,
-                          RequestsRejected,
                           ClientWrite,
                           Fault,
                           EventGap,
-                          ClockJump,
-                          InvariantViolated,
-                          QuotaAlarm>;
+                          InvariantViolated>;
 
 // One fact about a Raft cluster, such as a role change or a lost connection, normalized from a
-// graftd event or from a log line. Observations are the input of the timeline Builder.
+// graftd event. Observations are the input of the timeline Builder.
 struct Observation {
   TimeRange when;            // When the event began, which can be before it was logged.
   std::string member;        // The reporting member; empty if the source is not a member.
   std::string cluster_id{};  // The ID of the member's cluster; empty if not reported.
   std::uint64_t term = 0;    // The member's term after the event; 0 if not reported.
-  // A reference to the source: a file and line such as "node0.log:17", or an event ID such as
-  // "node0/2/165" (the node, which run of its process, and the event's sequence number).
+  // The ID of the event, such as "node0/2/165": the node, which run of its process, and the
+  // sequence number.
   std::string evidence;
-  bool inferred = false;  // Derived from a text log rather than from a graftd event.
   Body body;
   // The event was pulled and is not a `node.stat`. A member remembers such events for longer than
   // its periodic reports, so a gap between them does not show that it was silent.

@@ -26,11 +26,10 @@ struct RawIncident {
     leader,        // The leader was lost or replaced.
     followers,     // Members other than the leader were unavailable.
     membership,    // Members were added, promoted or removed.
-    minor_event,   // A standalone event, such as a clock jump or a quota alarm.
+    minor_event,   // A standalone event, such as a snapshot installation.
   };
 
-  // The maximum number of observations stored per incident. Later ones are only counted in
-  // `omitted`.
+  // The maximum number of observations stored per incident. Later ones are dropped.
   static constexpr std::size_t records_max = 400;
 
   std::string id;  // The evidence reference of the observation that began the incident.
@@ -47,21 +46,16 @@ struct RawIncident {
   MissingVoters missing;                        // The unavailable voters, if quorum was lost.
   MemberStates states_before;                   // The member states just before the incident.
   std::vector<ObservationRecord> records;
-  std::size_t omitted = 0;           // The number of observations dropped because of records_max.
   bool single_bootstrap = false;     // For first_leader: the cluster began with one voter.
   bool interrupted = false;          // The leader or the quorum was lost while it was open.
   bool election_unobserved = false;  // No available log shows the election of `leader_after`.
-  bool start_unknown = false;        // The leader was lost at an unknown time before `from`.
-  // Only followers reported the loss of the leader, whose own log had not appeared in the input.
-  bool reported_by_followers = false;
   std::optional<TimeRange> leader_resumed_at{};  // Set if the same leader continued in its term.
 };
 
-// Appends `record` to the incident `raw`. If the incident already holds RawIncident::records_max
-// records, only increments `raw.omitted`.
+// Appends `record` to the incident `raw`, unless it already holds RawIncident::records_max.
 void append_record(RawIncident& raw, const ObservationRecord& record);
 // Returns the latest time that `obs` covers, in microseconds since the Unix epoch: its timestamp,
-// plus the duration for a slow disk write, a late heartbeat or a pause.
+// plus the duration for a slow disk write or a pause.
 std::int64_t end_time_us(const Observation& obs);
 
 }  // namespace graftd::viz::timeline

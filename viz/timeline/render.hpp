@@ -46,10 +46,6 @@ struct IncidentAnalysis {
   // transfer does not count as a write outage.
   bool is_transfer() const { return cause.kind != CauseCode::deposed && !cause.successor.empty(); }
 
-  // Returns true if Vault restarted Raft as the last step of its initialization. It served no
-  // requests before, so this is not an outage.
-  bool is_initialization() const { return cause.request == Exited::Request::initialize; }
-
   // Returns true if the leader was lost or replaced, and false if only followers were unavailable.
   bool is_leader_incident() const { return raw.category == RawIncident::Category::leader; }
 
@@ -92,9 +88,6 @@ Text render_log_advice(const Cluster& cluster, const std::vector<std::string>& n
 // ongoing outage is measured up to `analysis.ctx.now_us`. Returns nullopt if writes continued or
 // the end of the outage is unknown.
 std::optional<DurationRange> write_outage(const IncidentAnalysis& analysis);
-// Returns true if only a minority of followers reports an unexplained loss of another follower. The
-// reporters may have been paused themselves, so their logs do not show that the leader remained.
-bool is_leader_unobserved(const IncidentAnalysis& analysis);
 // Returns true if there is evidence that a leader kept its quorum throughout the incident.
 bool kept_quorum(const IncidentAnalysis& analysis);
 // Returns those of `elections` that were not won, excluding any that started after the new leader
@@ -107,24 +100,20 @@ std::optional<TimeRange> leader_restored_at(const IncidentAnalysis& analysis);
 // Returns true if the input includes the log of every voter. Otherwise a leader may have been
 // elected without any log showing it.
 bool has_all_voter_logs(const IncidentAnalysis& analysis);
-// Returns true if the logs do not show when the new leader was elected. This happens when the
-// earliest evidence is the old leader's text log, which names its successor only after the old
-// leader has recovered.
-bool is_election_time_unknown(const IncidentAnalysis& analysis);
 // Returns the voters that were unavailable while the quorum was lost, or the incident's affected
 // members if the quorum was not lost.
 std::vector<std::string> missing_members(const IncidentAnalysis& analysis);
 // Returns one word for the state of the voters that were missing from the quorum: "down",
 // "partitioned" or "paused" if all shared that state, otherwise "unavailable".
 std::string describe_missing(const IncidentAnalysis& analysis);
-// Returns the predicate for a CauseCode::shutdown, such as "was shut down" or "was sealed".
+// Returns the predicate for a CauseCode::shutdown, such as "was shut down".
 std::string describe_shutdown(const Cause& cause);
 // Returns the state of every member at time `at_us` of the incident, in the order of
 // Cluster::members(). The state of `analysis.subject`, the member that the incident is about,
 // reflects the diagnosed cause rather than that member's own reports.
 MemberStates states_at(const IncidentAnalysis& analysis, std::int64_t at_us);
 // Returns the first record of the incident that shows the member `name` available again, or null if
-// the member has not recovered. If the input includes the member's own events or log, the member
+// the member has not recovered. If the input includes the member's own events, the member
 // must also have reported who the leader is.
 const ObservationRecord* find_recovery(const IncidentAnalysis& analysis, const std::string& name);
 // Returns the index of the member `name` in cluster.members(), or the size of that vector if the
@@ -133,23 +122,9 @@ std::size_t slot_of(const Cluster& cluster, const std::string& name);
 // Returns true if the incident begins with a process exit that was not logged but inferred from a
 // later restart. The outage then really started at an unknown earlier time.
 bool is_start_unobserved(const IncidentAnalysis& analysis);
-// Returns true if the logs may have missed the recovery of the unavailable follower
-// `analysis.subject`. That is the case if its own log is missing, too few members have logs
-// (Cluster::has_enough_logs()), and one of those members started or recovered during the incident.
-bool is_end_unobserved(const IncidentAnalysis& analysis);
-// Returns true if the input suffices to say whether and for how long writes were unavailable. With
-// text logs, that usually takes the logs of a majority of the voters.
-bool is_impact_known(const IncidentAnalysis& analysis);
-// Returns true if the input includes the events or log of `analysis.subject`, the member that the
+// Returns true if the input includes the events of `analysis.subject`, the member that the
 // incident is about.
 bool has_subject_log(const IncidentAnalysis& analysis);
-// Returns true if a new term began after the leader was lost, but no log shows when that leader
-// stopped serving. Returns false for an orderly leadership transfer.
-bool is_loss_time_unknown(const IncidentAnalysis& analysis);
-// Describes a leader loss from the followers' point of view, such as "node0 lost its leader node2."
-// Applies only to text logs in which the leader's own log is missing and the cause is unknown;
-// otherwise returns an empty text.
-Text render_loss_by_followers(const IncidentAnalysis& analysis);
 // Returns a text span with the member's `name` that links to up to eight of the incident's
 // observations by or about that member.
 TextSpan member_span(const IncidentAnalysis& analysis, const std::string& name);
@@ -159,8 +134,8 @@ TextSpan member_span(const IncidentAnalysis& analysis, const std::string& name);
 Incident render_first_leader(const RawIncident& raw, const RenderContext& ctx);
 // Renders an incident of category membership: members were added, promoted or removed.
 Incident render_membership_change(const RawIncident& raw, const RenderContext& ctx);
-// Renders an incident of category minor_event, such as a snapshot installation, a clock jump or a
-// quota alarm, as an incident with a single step.
+// Renders an incident of category minor_event, such as a snapshot installation or a gap in the
+// events, as an incident with a single step.
 Incident render_minor_event(const RawIncident& raw, const RenderContext& ctx);
 // Corrects an incident about missing events, given how many events of each gap arrived `late`.
 // Returns false if none is missing any more. Leaves other incidents unchanged, and returns true.
@@ -176,7 +151,7 @@ void elide_steps(std::vector<Step>& steps, std::size_t limit);
 
 // Returns the verdict of `ctx` or, if there is none, summarizes the health and leadership of its
 // cluster. `incidents` is the timeline's list, newest first. If it contains an
-// invariant violation or an open quota alarm, that incident's title becomes the headline and the
+// invariant violation, that incident's title becomes the headline and the
 // level is Level::bad. The cluster is not called healthy while one of `findings` (worst first) is
 // an ongoing warning, or if input that has ended shows any failure or warning.
 Health render_health(const RenderContext& ctx,

@@ -40,10 +40,13 @@ Text render_stop_cause(const IncidentAnalysis& analysis) {
                        {with_evidence("restarted", cause.evidence)});
   }
   const std::size_t observers = cause.evidence.size();
+  if (observers == 1) {
+    return format_text("Its process exited: another node lost {} to it.",
+                       {with_evidence("its connection", cause.evidence)});
+  }
   return format_text(
-      "Its process exited: {} lost {} to it.",
-      {plain(observers == 1 ? "another node" : format_count(observers) + " other nodes"),
-       with_evidence(observers == 1 ? "its connection" : "their connections", cause.evidence)});
+      "Its process exited: {} other nodes lost {} to it.",
+      {plain(format_count(observers)), with_evidence("their connections", cause.evidence)});
 }
 
 Text render_slow_disk_cause(const IncidentAnalysis& analysis) {
@@ -51,15 +54,24 @@ Text render_slow_disk_cause(const IncidentAnalysis& analysis) {
     return format_text("Likely a stalled or full disk: it {} but emitted no events.",
                        {with_evidence("responded to other nodes", analysis.cause.evidence)});
   }
-  if (analysis.cause.duration_us == 0) {
-    return format_text("{} did not respond in time, so it stepped down.",
-                       {with_evidence("Its disk", analysis.cause.evidence)});
+  return format_text("{} did not respond in time, so it stepped down.",
+                     {with_evidence("Its disk", analysis.cause.evidence)});
+}
+
+Text render_pause_cause(const Cause& cause) {
+  if (!cause.detail.empty()) {
+    return render_injected_cause(cause);
   }
-  return format_text(
-      analysis.is_leader_incident()
-          ? "It waited {} for its disk and sent no heartbeats in that time."
-          : "It waited {} for its disk.",
-      {with_evidence(format_duration(analysis.cause.duration_us), analysis.cause.evidence)});
+  if (!cause.likely) {
+    return format_text("Its process {}: it was suspended or starved of CPU.",
+                       {with_evidence("did not run", cause.evidence)});
+  }
+  const TextSpan silence = with_evidence("logged nothing", cause.evidence);
+  if (cause.duration_us == 0) {
+    return format_text("Likely its process was suspended or starved of CPU: it {}.", {silence});
+  }
+  return format_text("Likely its process was suspended or starved of CPU: it {}, then resumed.",
+                     {silence});
 }
 
 Text render_unknown_cause(const IncidentAnalysis& analysis) {
@@ -69,18 +81,9 @@ Text render_unknown_cause(const IncidentAnalysis& analysis) {
 }
 
 Text render_shutdown_cause(const Cause& cause) {
-  switch (cause.request) {
-    case Exited::Request::initialize:
-      return format_text("Vault restarts Raft at the end of its {}.",
-                         {with_evidence("initialization", cause.evidence)});
-    case Exited::Request::seal:
-      return format_text("Vault leaves Raft when it is {} or shut down.",
-                         {with_evidence("sealed", cause.evidence)});
-    case Exited::Request::reload:
-      return format_text("It {} to repair damaged data.",
-                         {with_evidence("restarted within its process", cause.evidence)});
-    case Exited::Request::stop:
-      break;
+  if (cause.request == Exited::Request::reload) {
+    return format_text("It {} to repair damaged data.",
+                       {with_evidence("restarted within its process", cause.evidence)});
   }
   return format_text(
       cause.likely ? "Likely a shutdown: its process {} a moment later." : "Its process {}.",
@@ -105,9 +108,7 @@ bool has_all_events(const RawIncident& raw) {
 
 // Returns true if the input shows whether and when the cluster had a leader again.
 bool is_outage_end_known(const IncidentAnalysis& analysis) {
-  return analysis.is_transfer() ||
-         (!is_election_time_unknown(analysis) &&
-          (analysis.raw.leader_after || analysis.ongoing || has_all_voter_logs(analysis)));
+  return analysis.raw.leader_after || analysis.ongoing || has_all_voter_logs(analysis);
 }
 
 // Describes the impact as clients measured it, which is preferred to the computed outage.
@@ -138,10 +139,7 @@ Text render_kept_quorum(const IncidentAnalysis& analysis) {
 }
 
 Text render_write_outage(const IncidentAnalysis& analysis) {
-  if (is_loss_time_unknown(analysis)) {
-    return format_text("It is unknown how long writes were unavailable.");
-  }
-  if (!is_impact_known(analysis)) {
+  if (analysis.raw.election_unobserved) {
     return {};
   }
   const std::optional<DurationRange> outage = write_outage(analysis);
@@ -187,10 +185,9 @@ Text render_cause(const IncidentAnalysis& analysis) {
       return render_shutdown_cause(cause);
     case CauseCode::transferred:
       if (cause.likely) {
-        return format_text(analysis.ctx.cluster.is_inferred()
-                               ? "Likely on request or before a shutdown."
-                               : "Likely on request, or because of a full disk or damaged data. It "
-                                 "reported no reason.");
+        return format_text(
+            "Likely on request, or because of a full disk or damaged data. It "
+            "reported no reason.");
       }
       return format_text("It was {}.",
                          {with_evidence("asked to transfer leadership", cause.evidence)});
@@ -223,18 +220,7 @@ Text render_cause(const IncidentAnalysis& analysis) {
       return format_text("A leader with damaged data {}.",
                          {with_evidence("hands over to an intact member", cause.evidence)});
     case CauseCode::process_paused:
-      if (!cause.likely && cause.detail.empty()) {
-        return format_text("Its process {}: it was suspended or starved of CPU.",
-                           {with_evidence("did not run", cause.evidence)});
-      }
-      return cause.likely
-                 ? format_text(
-                       cause.duration_us == 0
-                           ? "Likely its process was suspended or starved of CPU: it {}."
-                           : "Likely its process was suspended or starved of CPU: it {}, then "
-                             "resumed.",
-                       {with_evidence("logged nothing", cause.evidence)})
-                 : render_injected_cause(cause);
+      return render_pause_cause(cause);
     case CauseCode::network_partition:
       return cause.likely
                  ? format_text(
@@ -267,17 +253,17 @@ std::vector<std::string> missing_members(const IncidentAnalysis& analysis) {
 
 std::string describe_missing(const IncidentAnalysis& analysis) {
   const MissingVoters& missing = analysis.raw.missing;
-  return missing.all_down && !is_outage_unconfirmed(analysis) ? "down"
-         : missing.all_partitioned                            ? "partitioned"
-         : missing.all_paused                                 ? "paused"
-                                                              : "unavailable";
+  if (missing.all_down && !is_outage_unconfirmed(analysis)) {
+    return "down";
+  }
+  if (missing.all_partitioned) {
+    return "partitioned";
+  }
+  return missing.all_paused ? "paused" : "unavailable";
 }
 
 std::string describe_shutdown(const Cause& cause) {
-  return cause.request == Exited::Request::initialize ? "was initialized"
-         : cause.request == Exited::Request::seal     ? "was sealed"
-         : cause.request == Exited::Request::reload   ? "reloaded its state"
-                                                      : "was shut down";
+  return cause.request == Exited::Request::reload ? "reloaded its state" : "was shut down";
 }
 
 bool kept_quorum(const IncidentAnalysis& analysis) {
@@ -288,8 +274,7 @@ bool kept_quorum(const IncidentAnalysis& analysis) {
   // A leader without a quorum steps down, so the evidence is a leader that stayed in its term.
   const Cluster& cluster = analysis.ctx.cluster;
   const std::optional<KnownLeader>& after = raw.to ? raw.leader_after : cluster.known_leader();
-  return raw.leader_before && after && after->term == raw.leader_before->term && !raw.interrupted &&
-         !is_leader_unobserved(analysis);
+  return raw.leader_before && after && after->term == raw.leader_before->term && !raw.interrupted;
 }
 
 std::optional<TimeRange> leader_restored_at(const IncidentAnalysis& analysis) {
@@ -308,20 +293,14 @@ bool is_outage_unconfirmed(const IncidentAnalysis& analysis) {
 }
 
 std::optional<DurationRange> write_outage(const IncidentAnalysis& analysis) {
-  const RawIncident& raw = analysis.raw;
-  const TimeRange now = raw.to.value_or(TimeRange{analysis.ctx.now_us, analysis.ctx.now_us});
-  if (analysis.is_initialization() || is_outage_unconfirmed(analysis) ||
-      (analysis.is_leader_incident() && !is_outage_end_known(analysis))) {
+  // A leader reports a lost quorum by stepping down, so every outage is a leader incident.
+  if (!analysis.is_leader_incident() || analysis.is_transfer() || is_outage_unconfirmed(analysis) ||
+      !is_outage_end_known(analysis)) {
     return std::nullopt;
   }
-  if (analysis.is_leader_incident() && !analysis.is_transfer()) {
-    return elapsed(analysis.cause.since, leader_restored_at(analysis).value_or(now));
-  }
-  // A graftd leader reports a lost quorum by stepping down, which makes it a leader incident.
-  if (!analysis.is_leader_incident() && raw.quorum_lost_at && analysis.ctx.cluster.is_inferred()) {
-    return elapsed(*raw.quorum_lost_at, raw.quorum_restored_at ? *raw.quorum_restored_at : now);
-  }
-  return std::nullopt;
+  const TimeRange now =
+      analysis.raw.to.value_or(TimeRange{analysis.ctx.now_us, analysis.ctx.now_us});
+  return elapsed(analysis.cause.since, leader_restored_at(analysis).value_or(now));
 }
 
 Text render_impact(const IncidentAnalysis& analysis) {

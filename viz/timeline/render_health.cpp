@@ -66,10 +66,10 @@ class HealthRenderer {
         down_.push_back(name);
       } else if (states[i].paused) {
         paused_.push_back(name);
+      } else if (!cluster.members()[i].partition_faults.empty() && states[i].partitioned) {
+        partitioned_.push_back(name);  // Only an injected partition is known to be one.
       } else if (states[i].partitioned) {
-        // Only an injected partition is known to be one.
-        (cluster.members()[i].partition_faults.empty() ? unreachable_ : partitioned_)
-            .push_back(name);
+        unreachable_.push_back(name);
       }
       if (states[i].role == MemberState::Role::candidate && !states[i].partitioned) {
         candidates_.push_back(name);
@@ -85,11 +85,6 @@ class HealthRenderer {
       health.level = Level::warn;  // The health is unknown.
       return health;
     }
-    if (cluster_.is_inferred() && !cluster_.known_leader() && candidates_.empty() && is_healthy()) {
-      health.title = {format_text("The logs do not name a leader.")};
-      health.level = Level::warn;
-      return health;
-    }
     health.title = {render_status(), render_leadership()};
     health.details = render_details();
     return health;
@@ -101,14 +96,13 @@ class HealthRenderer {
   }
 
   Level level() const {
-    return !cluster_.has_leader() || !cluster_.has_quorum() ? Level::bad
-           : is_healthy()                                   ? Level::ok
-                                                            : Level::warn;
+    if (!cluster_.has_leader() || !cluster_.has_quorum()) {
+      return Level::bad;
+    }
+    return is_healthy() ? Level::ok : Level::warn;
   }
 
-  std::string verb_to_be(std::size_t count) const {
-    return live_ ? (count > 1 ? "are" : "is") : (count > 1 ? "were" : "was");
-  }
+  std::string verb_to_be(std::size_t count) const { return form_of_be(count, live_); }
 
   Text render_state(const std::vector<std::string>& names, const char* description) const {
     return format_text(
@@ -179,21 +173,26 @@ class HealthRenderer {
       return {};
     }
     if (unavailable == 0) {
-      return format_text("{} nodes are up; {} may fail.",
-                         {plain(voters == 2 ? "Both" : "All " + format_count(voters)),
-                          plain(spare == 0 ? "none" : format_count(spare))});
+      if (voters == 2) {
+        return format_text("Both nodes are up; none may fail.");
+      }
+      return format_text(
+          "All {} nodes are up; {} may fail.",
+          {plain(format_count(voters)), plain(spare == 0 ? "none" : format_count(spare))});
     }
     std::vector<std::string> missing = down_;
     missing.insert(missing.end(), unreachable_.begin(), unreachable_.end());
     missing.insert(missing.end(), partitioned_.begin(), partitioned_.end());
     missing.insert(missing.end(), paused_.begin(), paused_.end());
-    return spare == 0 ? format_text("The cluster has a quorum, but {} until {} {} back.",
-                                    {strong("no other node may fail"),
-                                     plain(format_list(missing)),
-                                     plain(missing.size() > 1 ? "are" : "is")})
-                      : format_text("The cluster has a quorum. {} of the {} may fail.",
-                                    {strong(capitalize(format_count(spare)) + " more"),
-                                     plain(format_count(voters))});
+    if (spare == 0) {
+      return format_text("The cluster has a quorum, but {} until {} {} back.",
+                         {strong("no other node may fail"),
+                          plain(format_list(missing)),
+                          plain(verb_to_be(missing.size()))});
+    }
+    return format_text(
+        "The cluster has a quorum. {} of the {} may fail.",
+        {strong(capitalize(format_count(spare)) + " more"), plain(format_count(voters))});
   }
 
   // Returns a running member that still acts as the leader of an old term, or null.
@@ -237,8 +236,8 @@ class HealthRenderer {
   std::vector<std::string> candidates_;
 };
 
-// Returns a headline such as "The logs show two incidents and one finding.", or an empty text if
-// there were only planned events.
+// Returns a headline such as "The recording shows two incidents and one finding.", or an empty text
+// if there were only planned events.
 Text render_past_problems(const std::vector<Incident>& incidents,
                           const std::vector<diagnosis::Finding>& findings) {
   const auto failures = static_cast<std::uint64_t>(std::ranges::count_if(
@@ -254,15 +253,16 @@ Text render_past_problems(const std::vector<Incident>& incidents,
   if (warnings > 0) {
     counts.push_back(format_count(warnings, "finding", "findings"));
   }
-  return counts.empty() ? Text{} : format_text("The logs show {}.", {plain(format_list(counts))});
+  return counts.empty() ? Text{}
+                        : format_text("The recording shows {}.", {plain(format_list(counts))});
 }
 
-// Derives the health from logs or a recording, which have no current reports.
-Health infer_health(const Cluster& cluster,
-                    const std::vector<Incident>& incidents,
-                    const std::vector<diagnosis::Finding>& findings,
-                    bool live,
-                    std::int64_t at_us) {
+// Derives the health from the events of a recording or a lesson, which have no current reports.
+Health health_from_events(const Cluster& cluster,
+                          const std::vector<Incident>& incidents,
+                          const std::vector<diagnosis::Finding>& findings,
+                          bool live,
+                          std::int64_t at_us) {
   const bool impaired = std::ranges::any_of(findings, [](const diagnosis::Finding& finding) {
     return finding.ongoing && (finding.cause == diagnosis::CauseCode::slow_disk ||
                                (finding.severity == diagnosis::Severity::critical &&
@@ -272,21 +272,29 @@ Health infer_health(const Cluster& cluster,
   const diagnosis::Finding* worst = findings.empty() ? nullptr : &findings.front();
   const bool counts =
       worst != nullptr && worst->severity != diagnosis::Severity::info && (worst->ongoing || !live);
-  const Text problem = !live    ? render_past_problems(incidents, findings)
-                       : counts ? Text{plain(diagnosis::describe_worst(findings))}
-                                : Text{};
-  if (!problem.empty()) {
-    // A missing leader or member remains the headline.
-    if (health.level == Level::ok || (health.level == Level::warn && !cluster.known_leader())) {
-      health.title.front() = problem;
-    }
-    // A cluster that has lost a member but has a quorum is only degraded.
-    const bool fails_requests = counts && worst->severity == diagnosis::Severity::critical &&
-                                worst->cause != diagnosis::CauseCode::peer_unreachable &&
-                                worst->cause != diagnosis::CauseCode::process_stopped;
-    health.level = std::max(health.level, fails_requests ? Level::bad : Level::warn);
+  Text problem;
+  if (!live) {
+    problem = render_past_problems(incidents, findings);
+  } else if (counts) {
+    problem = {plain(diagnosis::describe_worst(findings))};
   }
-  return health;
+                                : Text{};
+                                if (!problem.empty()) {
+                                  // A missing leader or member remains the headline.
+                                  if (health.level == Level::ok ||
+                                      (health.level == Level::warn && !cluster.known_leader())) {
+                                    health.title.front() = problem;
+                                  }
+                                  // A cluster that has lost a member but has a quorum is only
+                                  // degraded.
+                                  const bool fails_requests =
+                                      counts && worst->severity == diagnosis::Severity::critical &&
+                                      worst->cause != diagnosis::CauseCode::peer_unreachable &&
+                                      worst->cause != diagnosis::CauseCode::process_stopped;
+                                  health.level = std::max(
+                                      health.level, fails_requests ? Level::bad : Level::warn);
+                                }
+                                return health;
 }
 
 }  // namespace
@@ -296,11 +304,10 @@ Health render_health(const RenderContext& ctx,
                      const std::vector<diagnosis::Finding>& findings) {
   Health health = ctx.verdict != nullptr
                       ? render_verdict(*ctx.verdict, ctx.cluster, ctx.now_us)
-                      : infer_health(ctx.cluster, incidents, findings, ctx.live, ctx.now_us);
+                      : health_from_events(ctx.cluster, incidents, findings, ctx.live, ctx.now_us);
   const auto critical =
       std::find_if(incidents.begin(), incidents.end(), [](const Incident& incident) {
-        return incident.kind == "invariant-violated" ||
-               (incident.kind == "database-full" && !incident.to);
+        return incident.kind == "invariant-violated";
       });
   if (critical != incidents.end() && !health.title.empty()) {
     health.level = Level::bad;

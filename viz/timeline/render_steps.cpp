@@ -74,17 +74,16 @@ void add_loss_step(const IncidentAnalysis& analysis,
       analysis.is_leader_incident() && analysis.cause.kind != CauseCode::quorum_lost;
   if (was_leader || analysis.raw.members.size() == 1) {
     const TextSpan subject = member_span(analysis, analysis.subject);
-    Step step = make_step_at(analysis.cause.since,
-                             icon_for(analysis.cause.kind),
-                             analysis.subject,
-                             format_text(was_leader ? "{}, the leader, {}." : "{} {}.",
-                                         {subject,
-                                          plain(is_start_unobserved(analysis)
-                                                    ? "was restarted"
-                                                    : describe_loss(analysis.cause, was_leader))}),
-                             explanation);
+    const std::string loss =
+        is_start_unobserved(analysis) ? "was restarted" : describe_loss(analysis.cause, was_leader);
+    Step step = make_step_at(
+        analysis.cause.since,
+        icon_for(analysis.cause.kind),
+        analysis.subject,
+        format_text(was_leader ? "{}, the leader, {}." : "{} {}.", {subject, plain(loss)}),
+        explanation);
     step.likely = analysis.cause.likely;
-    step.writes_unavailable = write_outage(analysis).has_value() && !is_loss_time_unknown(analysis);
+    step.writes_unavailable = write_outage(analysis).has_value();
     steps.push_back(std::move(step));
   }
 }
@@ -92,6 +91,24 @@ void add_loss_step(const IncidentAnalysis& analysis,
 // Returns true if `obs` is a silence that Builder detected, rather than a member's report.
 bool is_silence(const Observation& obs) {
   return obs.member.empty() && std::holds_alternative<Connection>(obs.body);
+}
+
+// Returns the step in which `obs` put the member `name` into the unavailable `state`.
+Step make_unavailable_step(const std::string& name,
+                           const Observation& obs,
+                           const MemberState& state) {
+  const auto step = [&](Icon icon, std::string_view pattern) {
+    return make_step_at(
+        obs.when, icon, name, format_text(pattern, {with_evidence(name, {obs.evidence})}));
+  };
+  if (state.role == MemberRoleState::down && !is_silence(obs)) {
+    return step(Icon::stop, "{} stopped.");
+  }
+  if (state.paused) {
+    return step(Icon::partition, "{} was paused.");
+  }
+  return step(Icon::partition,
+              is_silence(obs) ? "{} stopped responding." : "{} became unreachable.");
 }
 
 // Adds a step for each affected member that became unavailable and has no step yet.
@@ -117,19 +134,8 @@ void add_unavailable_steps(const IncidentAnalysis& analysis, std::vector<Step>& 
     if (first_unavailable == analysis.raw.records.end()) {
       continue;
     }
-    const bool silent = is_silence(first_unavailable->obs);
-    const bool stopped = first_unavailable->states[slot].role == MemberRoleState::down && !silent;
-    const bool paused = first_unavailable->states[slot].paused;
     steps.push_back(
-        make_step_at(first_unavailable->obs.when,
-                     stopped ? Icon::stop : Icon::partition,
-                     name,
-                     format_text("{} {}.",
-                                 {with_evidence(name, {first_unavailable->obs.evidence}),
-                                  plain(stopped  ? "stopped"
-                                        : paused ? "was paused"
-                                        : silent ? "stopped responding"
-                                                 : "became unreachable")})));
+        make_unavailable_step(name, first_unavailable->obs, first_unavailable->states[slot]));
   }
 }
 
@@ -155,13 +161,14 @@ void add_step_down_step(const IncidentAnalysis& analysis, std::vector<Step>& ste
     if (obs.when.from_us < analysis.cause.since.to_us + simultaneous_us) {
       return;  // The step-down is the start of the incident, which has its own step.
     }
-    const Text reason =
-        role->reason == RoleChanged::Reason::quorum_lost ? format_text("It had lost quorum.")
-        : role->reason == RoleChanged::Reason::higher_term
-            ? format_text("It saw {}.",
-                          {obs.term > analysis.raw.leader_before->term ? term_span(obs.term)
-                                                                       : plain("a higher term")})
-            : Text{};
+    Text reason;
+    if (role->reason == RoleChanged::Reason::quorum_lost) {
+      reason = format_text("It had lost quorum.");
+    } else if (role->reason == RoleChanged::Reason::higher_term) {
+      const bool is_term_known = obs.term > analysis.raw.leader_before->term;
+      reason =
+          format_text("It saw {}.", {is_term_known ? term_span(obs.term) : plain("a higher term")});
+    }
     steps.push_back(make_step_at(
         obs.when,
         Icon::info,
@@ -179,18 +186,18 @@ void add_failed_election_steps(const std::vector<Election>& failed, std::vector<
   for (std::size_t i = 0; i < std::min<std::size_t>(failed.size(), 2); ++i) {
     const Election& election = failed[i];
     const std::size_t remaining = failed.size() - 1;
-    const bool summarize = i == 1 && remaining > 1;
-    steps.push_back(make_step_at(
-        election.started,
-        Icon::campaign,
-        election.candidate,
-        summarize
-            ? format_text("{} failed.",
-                          {with_evidence(capitalize(format_count(remaining) + " more elections"),
-                                         {election.evidence})})
-            : render_vote_request(election),
-        render_reject_reason(summarize ? failed.back() : election)));
-    steps.back().votes = election.votes;
+    Step step = make_step_at(election.started,
+                             Icon::campaign,
+                             election.candidate,
+                             render_vote_request(election),
+                             render_reject_reason(election));
+    if (i == 1 && remaining > 1) {
+      const std::string others = capitalize(format_count(remaining) + " more elections");
+      step.text = format_text("{} failed.", {with_evidence(others, {election.evidence})});
+      step.reason = render_reject_reason(failed.back());
+    }
+    step.votes = election.votes;
+    steps.push_back(std::move(step));
   }
 }
 
@@ -236,10 +243,11 @@ const ObservationRecord* resolve_recovery(const IncidentAnalysis& analysis,
                                           const std::string& name,
                                           const ObservationRecord* recovery,
                                           std::string& leader) {
-  const auto* following = std::get_if<Following>(&recovery->obs.body);
-  leader = following != nullptr                                      ? following->leader
-           : std::holds_alternative<RoleChanged>(recovery->obs.body) ? name
-                                                                     : leader;
+  if (const auto* following = std::get_if<Following>(&recovery->obs.body)) {
+    leader = following->leader;
+  } else if (std::holds_alternative<RoleChanged>(recovery->obs.body)) {
+    leader = name;
+  }
   if (leader != name) {
     return recovery;
   }
@@ -255,8 +263,7 @@ const ObservationRecord* resolve_recovery(const IncidentAnalysis& analysis,
 
 void add_recovery_steps(const IncidentAnalysis& analysis, std::vector<Step>& steps) {
   // A leader that transferred leadership or was deposed was never unavailable.
-  if (analysis.cause.kind == CauseCode::transferred || analysis.cause.kind == CauseCode::deposed ||
-      is_end_unobserved(analysis)) {
+  if (analysis.cause.kind == CauseCode::transferred || analysis.cause.kind == CauseCode::deposed) {
     return;
   }
   for (const std::string& name : analysis.raw.members) {

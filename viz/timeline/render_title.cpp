@@ -18,7 +18,7 @@ TextSpan elapsed_span(const TimeRange& from,
 // Returns the form of "to be" for `count` subjects, in the present tense if the incident is
 // ongoing.
 std::string verb_to_be(const IncidentAnalysis& analysis, std::size_t count) {
-  return analysis.ongoing ? (count > 1 ? "are" : "is") : (count > 1 ? "were" : "was");
+  return form_of_be(count, analysis.ongoing);
 }
 
 Text render_exit(const IncidentAnalysis& analysis) {
@@ -32,13 +32,13 @@ Text render_quorum_loss(const IncidentAnalysis& analysis) {
   const std::size_t missing = missing_members(analysis).size();
   const std::size_t total = analysis.raw.voters.size();
   const bool is_all = missing == total && total > 1;
-  return format_text("{} {} nodes {} {}.",
-                     {with_evidence(is_all ? "All" : capitalize(format_count(missing)) + " of",
-                                    analysis.cause.evidence),
-                      plain(format_count(total)),
-                      plain(analysis.raw.quorum_restored_at ? (missing > 1 ? "were" : "was")
-                                                            : verb_to_be(analysis, missing)),
-                      plain(describe_missing(analysis))});
+  return format_text(
+      "{} {} nodes {} {}.",
+      {with_evidence(is_all ? "All" : capitalize(format_count(missing)) + " of",
+                     analysis.cause.evidence),
+       plain(format_count(total)),
+       plain(form_of_be(missing, analysis.ongoing && !analysis.raw.quorum_restored_at)),
+       plain(describe_missing(analysis))});
 }
 
 DurationRange pause_duration(const IncidentAnalysis& analysis) {
@@ -63,9 +63,8 @@ Text render_leader_loss(const IncidentAnalysis& analysis) {
     case CauseCode::shutdown:
       return format_text("{} {}.", {subject, plain(describe_shutdown(analysis.cause))});
     case CauseCode::transferred:
-      return format_text(!analysis.is_transfer() ? "{} stepped down on request."
-                         : analysis.cause.likely ? "{} transferred leadership to {}."
-                                                 : "{} transferred leadership to {} on request.",
+      return format_text(analysis.cause.likely ? "{} transferred leadership to {}."
+                                               : "{} transferred leadership to {} on request.",
                          {subject, member_span(analysis, analysis.cause.successor)});
     case CauseCode::disk_full:
       return analysis.cause.successor.empty()
@@ -86,9 +85,10 @@ Text render_leader_loss(const IncidentAnalysis& analysis) {
     case CauseCode::stepped_down:
       return format_text("{} lost quorum.", {subject});
     case CauseCode::process_stopped:
-      return format_text(is_start_unobserved(analysis) ? "{} was restarted."
-                         : analysis.cause.likely       ? "{} stopped responding."
-                                                       : "{} stopped.",
+      if (is_start_unobserved(analysis)) {
+        return format_text("{} was restarted.", {subject});
+      }
+      return format_text(analysis.cause.likely ? "{} stopped responding." : "{} stopped.",
                          {subject});
     case CauseCode::slow_disk:
       return format_text(
@@ -101,9 +101,6 @@ Text render_leader_loss(const IncidentAnalysis& analysis) {
                  ? format_text("{} lost contact with the other nodes.", {subject})
                  : format_text("{} {} partitioned.", {subject, plain(verb_to_be(analysis, 1))});
     case CauseCode::deposed:
-      if (is_election_time_unknown(analysis)) {
-        return format_text("{} lost leadership.", {subject});
-      }
       return format_text("{} appeared with a higher term.",
                          {member_span(analysis, analysis.cause.successor)});
     default:
@@ -117,17 +114,16 @@ Text render_succession(const IncidentAnalysis& analysis) {
   if (!after && analysis.ongoing && analysis.cause.kind == CauseCode::quorum_lost) {
     return {};  // The old leader may keep its role for a moment.
   }
-  if (!after) {
+  if (!after && analysis.ongoing) {
     const TextSpan since =
         plain(format_duration(analysis.ctx.now_us - analysis.cause.since.from_us));
-    return analysis.ongoing               ? format_text("No leader for {}.", {since})
-           : has_all_voter_logs(analysis) ? format_text("No new leader was elected.")
-                                          : format_text("The next leader is unknown.");
+    return format_text("No leader for {}.", {since});
+  }
+  if (!after) {
+    return format_text(has_all_voter_logs(analysis) ? "No new leader was elected."
+                                                    : "The next leader is unknown.");
   }
   const TextSpan subject = member_span(analysis, after->leader);
-  if (is_election_time_unknown(analysis)) {
-    return format_text("When it returned, {} was the leader.", {subject});
-  }
   const std::optional<TimeRange> restored_at = leader_restored_at(analysis);
   if (!restored_at) {
     return format_text("It is the leader again.");
@@ -136,10 +132,6 @@ Text render_succession(const IncidentAnalysis& analysis) {
     return format_text(after->leader == analysis.subject ? "Meanwhile {} was elected again."
                                                          : "Meanwhile {} took over.",
                        {subject});
-  }
-  if (is_loss_time_unknown(analysis)) {
-    return format_text(
-        after->leader == analysis.subject ? "{} was elected again." : "{} took over.", {subject});
   }
   const TextSpan time =
       elapsed_span(analysis.cause.since, *restored_at, {analysis.raw.id, after->evidence});
@@ -157,11 +149,7 @@ Text render_succession(const IncidentAnalysis& analysis) {
 }
 
 Text render_leader_title(const IncidentAnalysis& analysis) {
-  Text text = render_loss_by_followers(analysis);
-  if (!text.empty() && !analysis.term_changed()) {
-    return text;
-  }
-  text = text.empty() ? render_leader_loss(analysis) : text;
+  Text text = render_leader_loss(analysis);
   if (!analysis.is_transfer()) {
     add_sentence(text, render_succession(analysis));
   }
@@ -183,12 +171,10 @@ bool outlasted_restart(const IncidentAnalysis& analysis) {
   constexpr std::int64_t rejoin_us = 4 * second;
   const std::int64_t end_us = analysis.raw.to ? analysis.raw.to->from_us : analysis.ctx.now_us;
   const std::vector<std::string> names = affected_members(analysis);
-  return !analysis.ctx.cluster.is_inferred() &&
-         std::ranges::any_of(analysis.raw.records, [&](const ObservationRecord& record) {
-           return std::holds_alternative<Started>(record.obs.body) &&
-                  contains_name(names, record.obs.member) &&
-                  record.obs.when.to_us + rejoin_us < end_us;
-         });
+  return std::ranges::any_of(analysis.raw.records, [&](const ObservationRecord& record) {
+    return std::holds_alternative<Started>(record.obs.body) &&
+           contains_name(names, record.obs.member) && record.obs.when.to_us + rejoin_us < end_us;
+  });
 }
 
 // Returns the state of an unavailable follower, such as "down" or "partitioned".
@@ -202,9 +188,10 @@ std::string describe_outage(const IncidentAnalysis& analysis) {
     case CauseCode::process_paused:
       return analysis.cause.likely ? "unreachable" : "paused";
     case CauseCode::process_stopped:
-      return !analysis.cause.likely || has_subject_log(analysis) ? "down"
-             : analysis.ongoing                                  ? "no longer reachable"
-                                                                 : "unreachable";
+      if (!analysis.cause.likely || has_subject_log(analysis)) {
+        return "down";
+      }
+      return analysis.ongoing ? "no longer reachable" : "unreachable";
     case CauseCode::process_failed:
     case CauseCode::shutdown:
     case CauseCode::quorum_lost:
@@ -230,58 +217,56 @@ Text render_current_leader(const IncidentAnalysis& analysis) {
   const bool still_leading = !analysis.raw.leader_after && analysis.ctx.cluster.has_leader();
   const std::optional<KnownLeader>& after =
       still_leading ? analysis.ctx.cluster.known_leader() : analysis.raw.leader_after;
-  if (analysis.raw.election_unobserved && after) {
-    return format_text("Meanwhile {} was elected.", {member_span(analysis, after->leader)});
-  }
-  if (!analysis.raw.leader_before || !after || is_leader_unobserved(analysis) ||
+  if (!analysis.raw.leader_before || !after ||
       (analysis.raw.interrupted && !analysis.ctx.cluster.has_leader()) ||
       after->term != analysis.raw.leader_before->term) {
     return {};
   }
   const TextSpan subject = member_span(analysis, analysis.raw.leader_before->leader);
-  if (!analysis.ongoing && !analysis.ctx.cluster.is_inferred() &&
-      after->since.from_us > analysis.raw.from.to_us) {
+  if (!analysis.ongoing && after->since.from_us > analysis.raw.from.to_us) {
     return format_text("Meanwhile {} was elected.", {subject});
   }
   return analysis.ongoing ? format_text("{} is the leader.", {subject})
                           : format_text("{} remained the leader.", {subject});
 }
 
-Text render_follower_title(const IncidentAnalysis& analysis) {
+// Returns what follows the names of the followers in the title, such as "was down for 3.0 s."
+Text render_follower_predicate(const IncidentAnalysis& analysis) {
+  const RawIncident& raw = analysis.raw;
+  if (analysis.cause.kind == CauseCode::shutdown && raw.members.size() == 1) {
+    const TextSpan shutdown = plain(describe_shutdown(analysis.cause));
+    if (!raw.to) {
+      return format_text("{}.", {shutdown});
+    }
+    return format_text("{} and was back after {}.",
+                       {shutdown, elapsed_span(raw.from, *raw.to, {raw.id})});
+  }
   const std::size_t count = affected_members(analysis).size();
-  const bool is_single = analysis.raw.members.size() == 1;
-  Text text = render_member_names(analysis);
-  if (analysis.cause.kind == CauseCode::process_failed && is_single) {
+  if (is_start_unobserved(analysis)) {
+    return format_text(count > 1 ? "were restarted." : "was restarted.");
+  }
+  const TextSpan verb = plain(verb_to_be(analysis, count));
+  const TextSpan outage = plain(describe_outage(analysis));
+  if (!raw.to) {
+    return format_text("{} {}.", {verb, outage});
+  }
+  if (analysis.cause.kind == CauseCode::process_paused) {
+    const DurationRange pause =
+        analysis.cause.uncertainty_us != 0 ? pause_duration(analysis) : elapsed(raw.from, *raw.to);
+    return format_text("{} paused for {}.", {verb, plain(format_duration(pause))});
+  }
+  const bool is_upper_bound = count > 1 && outlasted_restart(analysis);
+  return format_text(is_upper_bound ? "{} {} for up to {}." : "{} {} for {}.",
+                     {verb, outage, elapsed_span(raw.from, *raw.to, {raw.id})});
+}
+
+Text render_follower_title(const IncidentAnalysis& analysis) {
+  Text text;
+  if (analysis.cause.kind == CauseCode::process_failed && analysis.raw.members.size() == 1) {
     text = render_exit(analysis);
-  } else if (analysis.cause.kind == CauseCode::shutdown && is_single) {
-    add_sentence(
-        text,
-        analysis.raw.to
-            ? format_text("{} and was back after {}.",
-                          {plain(describe_shutdown(analysis.cause)),
-                           elapsed_span(analysis.raw.from, *analysis.raw.to, {analysis.raw.id})})
-            : format_text("{}.", {plain(describe_shutdown(analysis.cause))}));
-  } else if (is_start_unobserved(analysis)) {
-    const Text suffix = format_text(count > 1 ? " were restarted." : " was restarted.");
-    text.insert(text.end(), suffix.begin(), suffix.end());
-  } else if (analysis.raw.to && !is_end_unobserved(analysis)) {
-    const bool paused = analysis.cause.kind == CauseCode::process_paused;
-    const char* const paused_format = count > 1 ? " were paused for {}." : " was paused for {}.";
-    const char* const other_format =
-        count > 1 && outlasted_restart(analysis) ? " {} {} for up to {}." : " {} {} for {}.";
-    const Text suffix =
-        format_text(paused ? paused_format : other_format,
-                    {plain(!paused ? verb_to_be(analysis, count)
-                           : analysis.cause.uncertainty_us != 0
-                               ? format_duration(pause_duration(analysis))
-                               : format_duration(elapsed(analysis.raw.from, *analysis.raw.to))),
-                     plain(describe_outage(analysis)),
-                     elapsed_span(analysis.raw.from, *analysis.raw.to, {analysis.raw.id})});
-    text.insert(text.end(), suffix.begin(), suffix.end());
   } else {
-    const Text suffix = format_text(
-        " {} {}.", {plain(verb_to_be(analysis, count)), plain(describe_outage(analysis))});
-    text.insert(text.end(), suffix.begin(), suffix.end());
+    text = render_member_names(analysis);
+    add_sentence(text, render_follower_predicate(analysis));
   }
   add_sentence(text, render_current_leader(analysis));
   return text;

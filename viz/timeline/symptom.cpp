@@ -10,11 +10,16 @@ namespace graftd::viz::timeline {
 namespace {
 
 CauseCode quorum_loss_code(const MissingVoters& missing) {
-  return missing.all_shut_down     ? CauseCode::planned
-         : missing.all_down        ? CauseCode::process_stopped
-         : missing.all_partitioned ? CauseCode::network_partition
-         : missing.all_paused      ? CauseCode::process_paused
-                                   : CauseCode::peer_unreachable;
+  if (missing.all_shut_down) {
+    return CauseCode::planned;
+  }
+  if (missing.all_down) {
+    return CauseCode::process_stopped;
+  }
+  if (missing.all_partitioned) {
+    return CauseCode::network_partition;
+  }
+  return missing.all_paused ? CauseCode::process_paused : CauseCode::peer_unreachable;
 }
 
 Symptom::Kind symptom_kind(const Cause& cause, CauseCode code) {
@@ -115,15 +120,8 @@ Symptom describe_symptom(const IncidentAnalysis& analysis) {
         render_log_advice(analysis.ctx.cluster,
                           cause.kind == CauseCode::stepped_down ? symptom.peers : symptom.members);
   }
-  // In text logs, only a restart proves that a member which refused connections had exited.
-  const bool is_presumed_exit =
-      cause.kind == CauseCode::process_stopped && analysis.ctx.cluster.is_inferred() &&
-      std::ranges::none_of(analysis.raw.records, [&](const ObservationRecord& record) {
-        return record.obs.member == analysis.subject &&
-               std::holds_alternative<Started>(record.obs.body);
-      });
-  if (is_presumed_exit || (cause.likely && (symptom.kind == Symptom::Kind::stall ||
-                                            cause.kind == CauseCode::network_partition))) {
+  if (cause.likely &&
+      (symptom.kind == Symptom::Kind::stall || cause.kind == CauseCode::network_partition)) {
     IncidentAnalysis neutral = analysis;
     neutral.cause.kind = CauseCode::unknown;
     symptom.neutral_kind = incident_kind(neutral);

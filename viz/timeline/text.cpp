@@ -13,7 +13,7 @@ namespace {
 
 constexpr const char* indent = "         ";
 
-// Names come from logs, and a newline in one must not start a line of the report.
+// Names come from events, and a newline in one must not start a line of the report.
 std::string to_line(const Text& text) { return escape_controls(to_text(text)); }
 
 std::string format_step(const Incident& incident, const Step& step) {

@@ -13,13 +13,12 @@
 #include <vector>
 
 // The incident timeline: an account in English of what went wrong in a Raft cluster, why, and with
-// what impact. The web UI, `GET /api/story`, `graftd vizor explain` and `graftd client status` all
-// show these texts; none of them words incidents on its own. This file defines the output.
+// what impact. The web UI, `GET /api/story` and `graftd client status` all show these texts; none
+// of them words incidents on its own. This file defines the output.
 //
 // Builder (timeline_builder.hpp) is the entry point. Data passes through these stages:
 //
-//   1. graftd events and the log lines of other systems are converted to Observations
-//      (observation.hpp; viz/explain does this for text logs).
+//   1. Events are converted to Observations (observation.hpp).
 //   2. Builder drops routine observations and sorts the others by time. ActivityTracker
 //      records when each member was silent, and WriteTracker records client latencies.
 //   3. IncidentDetector (detector.hpp) applies the observations to a model of the cluster
@@ -35,20 +34,20 @@
 //     There is no clock, I/O or locking; no class is thread-safe.
 //   * Times are in microseconds, and points in time count from the Unix epoch. A TimeRange
 //     bounds an imprecise timestamp.
-//   * Statements link to the events or log lines that support them. A cause that is not proven
+//   * Statements link to the events that support them. A cause that is not proven
 //     is marked as likely, and a cause without evidence is reported as unknown. The network is
 //     named only if both sides are known to have run, and silence alone never means "down".
-//   * Logs may be missing or start mid-run, and every buffer has a limit.
+//   * A member's events may be missing or start mid-run, and every buffer has a limit.
 //
 // The module does not check Raft's safety invariants. It only reports the violations that viz/check
-// and viz/explain find.
+// finds.
 
 namespace graftd::viz::timeline {
 
 // A fragment of a sentence in the timeline, with optional links and emphasis.
 struct TextSpan {
   std::string text;
-  std::vector<std::string> evidence;  // The events or log lines that it links to.
+  std::vector<std::string> evidence;  // The events that it links to.
   std::uint64_t term = 0;             // The Raft term that it names; 0 if none.
   bool strong = false;                // Displayed with emphasis.
 };
@@ -130,10 +129,10 @@ struct Symptom {
 // One entry of the timeline, ready for display: a failure, a leader change, a membership change or
 // another notable event, with its cause, impact and steps.
 struct Incident {
-  // The Observation::evidence of the incident's first event, such as "node0.log:17". It stays the
+  // The Observation::evidence of the incident's first event, such as "node0/1/17". It stays the
   // same as the incident grows.
   std::string id;
-  // When the incident began. This is one instant, with bounds because log timestamps are imprecise.
+  // When the incident began. This is one instant, with bounds because some times are imprecise.
   TimeRange from;
   std::optional<TimeRange> to;  // nullopt if the incident is ongoing or its end is unknown.
   std::string kind;             // leader-stopped, member-added, ... (docs/guides/web-ui.md)
@@ -148,7 +147,6 @@ struct Incident {
   std::uint64_t term = 0;  // The term of `leader`.
   // How long writes were unavailable; nullopt if they continued or the duration is unknown.
   std::optional<std::int64_t> no_writes_us;
-  bool impact_known = true;    // False if too few logs exist to determine the write outage.
   MemberStates states_before;  // The member states just before the incident.
   std::vector<Step> steps;
   Symptom symptom{};  // Not serialized.
@@ -194,8 +192,6 @@ struct Timeline {
   std::vector<LeadershipPeriod> leaders;       // Oldest first, including leaderless periods.
   std::vector<Incident> incidents;             // Newest first.
   std::vector<HealthyPeriod> healthy_periods;  // Newest first.
-  std::uint64_t omitted = 0;                   // The number of older incidents dropped.
-  std::map<std::string, std::uint64_t> omitted_by_kind;  // The same for each Incident::kind.
 };
 
 // Serializes `timeline` as the JSON of `GET /api/story`. Times are microseconds since the Unix

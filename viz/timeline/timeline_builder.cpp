@@ -122,7 +122,6 @@ struct Builder::Impl {
   std::int64_t first_restart_us = 0;
   std::int64_t latest_us = 0;
   std::uint64_t version = 0;
-  std::map<std::string, std::uint64_t> omitted_by_kind;
 };
 
 // ---- Adding observations ----
@@ -207,9 +206,6 @@ void Builder::Impl::insert(Observation obs) {
 // confirms it: the process has restarted or refuses connections, the leader has lost it, or another
 // cluster has taken over. The gap then shows when the trouble began.
 void Builder::Impl::track_silences(const Observation& obs) {
-  if (obs.inferred) {
-    return;
-  }
   const std::int64_t at_us = obs.when.from_us;
   const auto* following = std::get_if<Following>(&obs.body);
   const auto* connection = std::get_if<Connection>(&obs.body);
@@ -285,8 +281,8 @@ void Builder::Impl::confirm_silence(const std::string& name, std::int64_t at_us)
     return;
   }
   Server& server = found->second;
-  if (at_us - server.alive_us > ActivityTracker::default_threshold_us &&
-      !std::exchange(server.is_silent, true)) {
+  if (at_us - server.alive_us > ActivityTracker::default_threshold_us && !server.is_silent) {
+    server.is_silent = true;
     server.alive_us += second;  // Its next report was due then.
     insert(make_silence_observation(name, server.alive_us, false));
   }
@@ -300,7 +296,8 @@ void Builder::Impl::record_sign_of_life(const std::string& name, std::int64_t at
       found->second.gap = {found->second.alive_us, at_us};
     }
     found->second.alive_us = at_us;
-    if (std::exchange(found->second.is_silent, false)) {
+    if (found->second.is_silent) {
+      found->second.is_silent = false;
       insert(make_silence_observation(name, at_us, true));
     }
   }
@@ -321,7 +318,6 @@ void Builder::Impl::flush_ordered(bool all) {
     }
   }
   while (finalized.size() > limits.incidents) {
-    ++omitted_by_kind[finalized.front().kind];
     finalized.pop_front();
   }
 }
@@ -434,12 +430,8 @@ Timeline Builder::Impl::build(bool live,
   std::stable_sort(timeline.incidents.begin(), timeline.incidents.end(), [](auto& a, auto& b) {
     return a.from.from_us > b.from.from_us;
   });
-  timeline.omitted_by_kind = omitted_by_kind;
-  for (; timeline.incidents.size() > limits.incidents; timeline.incidents.pop_back()) {
-    ++timeline.omitted_by_kind[timeline.incidents.back().kind];
-  }
-  for (const auto& [kind, count] : timeline.omitted_by_kind) {
-    timeline.omitted += count;
+  if (timeline.incidents.size() > limits.incidents) {
+    timeline.incidents.resize(limits.incidents);
   }
   for (const MemberInfo& member : provisional.cluster().members()) {
     timeline.members.push_back(member.name);
@@ -454,8 +446,7 @@ Timeline Builder::Impl::build(bool live,
   }
   timeline.leaders = fill_leaderless_gaps(provisional.leadership_periods(), now_us);
   timeline.now = render_health(ctx, timeline.incidents, timeline.findings);
-  if (live && !verdict && now_us - latest_us > no_events_warning_us &&
-      activity.any_emits_regularly()) {
+  if (live && !verdict && now_us - latest_us > no_events_warning_us && !activity.empty()) {
     timeline.now.level = Level::warn;
     timeline.now.title = {
         format_text("No events received for {}.",

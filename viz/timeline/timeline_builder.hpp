@@ -46,11 +46,11 @@ class Builder {
   // Returns the timeline of a running cluster as of `now_us` (microseconds since the Unix epoch),
   // or as of the newest observation if that is later. Open incidents use the present tense.
   // `findings` become part of the timeline, and the causes of the incidents that they explain. The
-  // health is `verdict`; without one, as for other systems, it follows from the observations.
+  // health is `verdict`; without one, as in the lessons, it follows from the observations.
   Timeline build_live(std::int64_t now_us,
                       std::vector<diagnosis::Finding> findings = {},
                       const std::optional<diagnosis::Verdict>& verdict = {}) const;
-  // Returns the timeline of input that has ended, such as log files, in the past tense. Silence at
+  // Returns the timeline of a recording, in the past tense. Silence at
   // the end of a member's log is not treated as a failure. `findings` are used as in build_live().
   Timeline build_final(std::vector<diagnosis::Finding> findings = {}) const;
 

@@ -281,7 +281,6 @@ TEST_CASE("the health JSON has the fields that the web UI reads") {
                             "vote",
                             "alive",
                             "inc",
-                            "inferred",
                             "last_seen"}) {
     CHECK(node.contains(field));
   }

@@ -100,7 +100,7 @@ TEST_CASE("nesting is limited") {
       ingester,
       "{\"message\":\"{\\\"a\\\":" + std::string(40, '[') + std::string(40, ']') + "}\"}");
   REQUIRE(inside.events.size() == 1);
-  CHECK(inside.events[0].origin == Origin::text);
+  CHECK(inside.events[0].level == "unknown");
 }
 
 TEST_CASE("a gzip body is recognized by its Content-Encoding or its magic bytes") {
@@ -193,7 +193,7 @@ TEST_CASE("an incomplete line is emitted as text after one second") {
   CHECK(ingester.flush(start_us + LineReassembler::timeout_us - 1).empty());
   const auto events = ingester.flush(start_us + LineReassembler::timeout_us);
   REQUIRE(events.size() == 1);
-  CHECK(events[0].origin == Origin::text);
+  CHECK(events[0].level == "unknown");
   CHECK(parse(events[0].json).at("d").at("truncated_json") == true);
 }
 

@@ -70,7 +70,7 @@ void check_event(const StoredEvent& event, const json::object& expect, const jso
     } else if (name == "message") {
       CHECK(event.message == json_text(value));
     } else if (name == "kind") {
-      CHECK(event.origin == Origin::text);
+      CHECK(event.level == "unknown");
     }
   }
   check_details(event, expect);
@@ -124,8 +124,8 @@ TEST_CASE("Vault's timestamps with a zone offset and values with quotes are pars
                  R"("docker_container":"/vault-1","offset":9})");
   CHECK(event.node == "vault-1");
   CHECK(event.time_ns == 1648111501500000000);
-  CHECK(event.change.role == "candidate");
-  CHECK(event.change.term == 5U);
+  CHECK(event.message == "entering candidate state");
+  CHECK(parse(event.json).at("d").at("kv").at("node") == "Node at \"v\" [Candidate]");
 }
 
 TEST_CASE("the nested objects of Filebeat 8 and Logstash 8 are parsed") {
@@ -150,8 +150,7 @@ TEST_CASE("hclog keys at the top level are parsed without a message field") {
                  R"("source":"/x"})");
   CHECK(event.node == "node1");
   CHECK(event.message == "entering leader state");
-  CHECK(event.change.role == "leader");
-  CHECK(event.inferred);
+  CHECK(event.level == "info");
   CHECK_FALSE(parse(event.json).at("d").at("kv").as_object().contains("offset"));
 }
 
@@ -203,7 +202,7 @@ TEST_CASE("a graftd event inside a document is unwrapped, and its pushed copy is
       ingest_plain(ingester, log_document("graftd-node0-1", line, 1));
   REQUIRE(through_docker.events.size() == 1);
   CHECK(through_docker.events[0].node == "node0");
-  CHECK(through_docker.events[0].origin == Origin::native);
+  CHECK(through_docker.events[0].from_member);
   const IngestResult direct = ingest_plain(ingester, line + "\n");
   CHECK(direct.duplicate == 1);
   CHECK(direct.events.empty());

@@ -25,16 +25,15 @@ Finding finding_at(std::int64_t at_ms, CauseCode cause, std::vector<std::string>
   return finding;
 }
 
-ObservationBuilder logged_cluster() {
+ObservationBuilder started_cluster() {
   ObservationBuilder cluster;
-  cluster.inferred = true;
   cluster.start_three_nodes();
   return cluster;
 }
 
-// Returns logs in which the leader node0 loses its quorum at 60 s.
-ObservationBuilder logged_step_down() {
-  ObservationBuilder cluster = logged_cluster();
+// Returns a cluster in which the leader node0 loses its quorum at 60 s.
+ObservationBuilder stepped_down_cluster() {
+  ObservationBuilder cluster = started_cluster();
   cluster.observe(
       60'000, "node0", 2, role_change(Role::follower, RoleChanged::Reason::quorum_lost));
   return cluster;
@@ -47,12 +46,11 @@ Incident newest_incident(const ObservationBuilder& cluster, std::vector<Finding>
 }  // namespace
 
 TEST_CASE("A lost quorum is blamed on the network only if both sides were running") {
-  ObservationBuilder cluster = logged_step_down();
+  ObservationBuilder cluster = stepped_down_cluster();
   CHECK(newest_incident(cluster).cause == CauseCode::peer_unreachable);
   CHECK(
       to_text(newest_incident(cluster).explanation).ends_with("of node1 and node2 may show why."));
   cluster.campaign(60'500, "node1", 3).elect(60'502, "node1", 3, {"node2"});
-  CHECK(newest_incident(cluster).cause == CauseCode::peer_unreachable);
   cluster.campaign(62'000, "node0", 2);
   CHECK(newest_incident(cluster).cause == CauseCode::network_partition);
 
@@ -64,7 +62,7 @@ TEST_CASE("A lost quorum is blamed on the network only if both sides were runnin
 }
 
 TEST_CASE("A finding explains an incident only if its members, time and kind fit") {
-  ObservationBuilder cluster = logged_step_down();
+  ObservationBuilder cluster = stepped_down_cluster();
   cluster.elect(62'000, "node0", 3, {"node1", "node2"}).advance_to(200'000);
   Finding finding = finding_at(59'000, CauseCode::slow_disk, {"node1", "node2"});
   CHECK(newest_incident(cluster, {finding}).cause == CauseCode::slow_disk);
@@ -79,17 +77,17 @@ TEST_CASE("A finding explains an incident only if its members, time and kind fit
   CHECK(newest_incident(cluster, {finding}).cause == CauseCode::peer_unreachable);
 }
 
-TEST_CASE("An OOM kill explains an exit, but a slow disk does not") {
-  ObservationBuilder cluster = logged_cluster();
+TEST_CASE("A full disk explains an exit, but a slow disk does not") {
+  ObservationBuilder cluster = started_cluster();
   cluster.lose_connection(60'000, "node0", "node2");
-  CHECK(newest_incident(cluster, {finding_at(60'000, CauseCode::out_of_memory, {"node2"})}).cause ==
-        CauseCode::out_of_memory);
+  CHECK(newest_incident(cluster, {finding_at(60'000, CauseCode::disk_full, {"node2"})}).cause ==
+        CauseCode::disk_full);
   CHECK(newest_incident(cluster, {finding_at(60'000, CauseCode::slow_disk, {"node2"})}).cause ==
         CauseCode::process_stopped);
 }
 
 TEST_CASE("A shutdown is planned unless a finding keeps the member from returning") {
-  ObservationBuilder cluster = logged_cluster();
+  ObservationBuilder cluster = started_cluster();
   cluster.observe(60'000, "node2", 2, Exited{.reason = Exited::Reason::requested, .error = {}});
   CHECK(newest_incident(cluster).cause == CauseCode::planned);
   const Incident incident =
@@ -99,7 +97,7 @@ TEST_CASE("A shutdown is planned unless a finding keeps the member from returnin
 }
 
 TEST_CASE("A member that refuses connections while its log continues is not down") {
-  ObservationBuilder cluster = logged_cluster();
+  ObservationBuilder cluster = started_cluster();
   cluster.lose_connection(60'000, "node0", "node2").lose_connection(60'000, "node1", "node2");
   cluster.observe(63'000, "node2", 2, Alive{});
   CHECK(newest_incident(cluster).cause == CauseCode::peer_unreachable);

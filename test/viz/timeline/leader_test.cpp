@@ -87,20 +87,17 @@ TEST_CASE("A leadership transfer is attributed to a request or to a shutdown") {
   ObservationBuilder cluster;
   cluster.start_three_nodes().advance_to(10'000);
   cluster.observe(10'000, "node0", 2, LeadershipTransfer{.to = "node2"});
-  cluster.observe(10'002,
-                  "node2",
-                  3,
-                  RoleChanged{.role = Role::candidate,
-                              .reason = RoleChanged::Reason::transfer_requested,
-                              .votes = {},
-                              .term_source = {}});
-  cluster.observe(10'003,
-                  "node0",
-                  3,
-                  RoleChanged{.role = Role::follower,
-                              .reason = RoleChanged::Reason::higher_term,
-                              .votes = {},
-                              .term_source = {}});
+  cluster.observe(
+      10'002,
+      "node2",
+      3,
+      RoleChanged{
+          .role = Role::candidate, .reason = RoleChanged::Reason::transfer_requested, .votes = {}});
+  cluster.observe(
+      10'003,
+      "node0",
+      3,
+      RoleChanged{.role = Role::follower, .reason = RoleChanged::Reason::higher_term, .votes = {}});
   cluster.elect(10'005, "node2", 3, {"node0", "node1"});
   const Incident transfer = cluster.build_live(11'000).incidents.front();
   CHECK(to_text(transfer.title) == "node0 transferred leadership to node2 on request.");
@@ -118,13 +115,11 @@ TEST_CASE("A leader isolated by an injected fault steps down and returns as a fo
   const Fault isolation{
       .active = true, .id = "f1", .kind = "isolate", .detail = {}, .members = {"node0"}};
   cluster.observe(10'000, "", 0, isolation);
-  cluster.observe(10'611,
-                  "node0",
-                  2,
-                  RoleChanged{.role = Role::follower,
-                              .reason = RoleChanged::Reason::quorum_lost,
-                              .votes = {},
-                              .term_source = {}});
+  cluster.observe(
+      10'611,
+      "node0",
+      2,
+      RoleChanged{.role = Role::follower, .reason = RoleChanged::Reason::quorum_lost, .votes = {}});
   cluster.campaign(10'678, "node1", 3).elect(10'680, "node1", 3, {"node2"});
   CHECK(ObservationBuilder::title(cluster.build_live(11'000).now) ==
         "node0 is partitioned. node1 is the leader.");

@@ -60,7 +60,6 @@ TEST_CASE("Random observations yield a consistent timeline within the limits") {
       at_ms += static_cast<std::int64_t>(random() % 2 == 0 ? random() % 20 : random() % 2000);
       const auto delay_ms = static_cast<std::int64_t>(random() % 5 == 0 ? random() % 15'000 : 0);
       const auto random_name = [&] { return "node" + std::to_string(random() % 9); };
-      cluster.inferred = round % 2 == 0;
       cluster.observe(std::max<std::int64_t>(0, at_ms - delay_ms),
                       random_name(),
                       random() % 50,

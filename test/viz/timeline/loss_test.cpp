@@ -97,11 +97,11 @@ TEST_CASE("A leader's silence is not compared with its earlier event rate as a f
 
 TEST_CASE("Repeated failed elections are an incident even if there never was a leader") {
   ObservationBuilder cluster;
-  cluster.inferred = true;
-  cluster.campaign(10'000, "node0", 7).observe(12'000, "node0", 7, VoteRequestFailed{"node1"});
+  cluster.campaign(10'000, "node0", 7).lose_connection(12'000, "node0", "node1");
   // One failed election is normal at startup.
   CHECK(cluster.builder.build_final().incidents.empty());
-  cluster.campaign(17'000, "node0", 8).observe(18'000, "node0", 8, VoteRejected{"node2"});
+  cluster.campaign(17'000, "node0", 8)
+      .observe(18'000, "node2", 8, VoteCast{.candidate = "node0", .granted = false});
   const Incident incident = cluster.builder.build_final().incidents.at(0);
   CHECK(incident.kind == "no-leader-elected");
   CHECK(to_text(incident.title) ==
@@ -167,8 +167,7 @@ TEST_CASE("A full disk is the cause of a transfer even if the same leader is ree
   cluster.observe(10'000, "node0", 2, LeadershipTransfer{.to = "node2"});
   cluster.observe(
       10'001, "node2", 3, role_change(Role::candidate, RoleChanged::Reason::transfer_requested));
-  cluster.observe(
-      10'002, "node0", 3, RoleChanged{.role = Role::follower, .votes = {}, .term_source = {}});
+  cluster.observe(10'002, "node0", 3, RoleChanged{.role = Role::follower, .votes = {}});
   cluster.campaign(10'498, "node0", 4).elect(10'500, "node0", 4, {"node2"});
   CHECK(to_text(cluster.builder.build_final().incidents.front().title) ==
         "The disk of node0 is full. node0 was elected again after 0.50 s.");
@@ -201,7 +200,7 @@ TEST_CASE("When there are too many faults, the newest are kept") {
 namespace {
 
 RoleChanged stepped_down(RoleChanged::Reason reason) {
-  RoleChanged role{.role = Role::follower, .votes = {}, .term_source = {}};
+  RoleChanged role{.role = Role::follower, .votes = {}};
   role.reason = reason;
   return role;
 }
@@ -292,13 +291,11 @@ TEST_CASE("A majority paused at the same time is one incident with the correct d
   cluster.start_three_nodes().advance_to(9'900).advance_to(13'900, {"node2"});
   cluster.observe(10'000, "node0", 2, Paused{.duration_us = 4'000'000});
   cluster.observe(10'002, "node1", 2, Paused{.duration_us = 4'000'000});
-  cluster.observe(14'010,
-                  "node0",
-                  2,
-                  RoleChanged{.role = Role::follower,
-                              .reason = RoleChanged::Reason::quorum_lost,
-                              .votes = {},
-                              .term_source = {}});
+  cluster.observe(
+      14'010,
+      "node0",
+      2,
+      RoleChanged{.role = Role::follower, .reason = RoleChanged::Reason::quorum_lost, .votes = {}});
   cluster.campaign(14'020, "node1", 3)
       .elect(14'030, "node1", 3, {"node0", "node2"})
       .advance_to(18'000);

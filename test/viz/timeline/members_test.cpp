@@ -154,13 +154,11 @@ TEST_CASE("Writes are unavailable while a majority is down") {
   cluster.lose_connection(10'000, "node0", "node1").lose_connection(11'000, "node0", "node2");
   CHECK(ObservationBuilder::title(cluster.build_live(11'100).now) ==
         "Writes are unavailable. 2 of 3 nodes are down.");
-  cluster.observe(12'500,
-                  "node0",
-                  2,
-                  RoleChanged{.role = Role::follower,
-                              .reason = RoleChanged::Reason::quorum_lost,
-                              .votes = {},
-                              .term_source = {}});
+  cluster.observe(
+      12'500,
+      "node0",
+      2,
+      RoleChanged{.role = Role::follower, .reason = RoleChanged::Reason::quorum_lost, .votes = {}});
   cluster.campaign(14'000, "node0", 3);
   cluster.advance_to(16'000, {"node0"}).observe(16'000, "node1", 2, Started{.had_data = true});
   cluster.campaign(16'700, "node0", 4).elect(16'800, "node0", 4, {"node1"});
@@ -236,13 +234,12 @@ TEST_CASE("Healthy periods lie between incidents, and leadership periods are con
   ObservationBuilder cluster;
   cluster.start_three_nodes();
   cluster.advance_to(75'000).observe(75'000, "node0", 2, LeadershipTransfer{.to = "node1"});
-  cluster.observe(75'001,
-                  "node1",
-                  3,
-                  RoleChanged{.role = Role::candidate,
-                              .reason = RoleChanged::Reason::transfer_requested,
-                              .votes = {},
-                              .term_source = {}});
+  cluster.observe(
+      75'001,
+      "node1",
+      3,
+      RoleChanged{
+          .role = Role::candidate, .reason = RoleChanged::Reason::transfer_requested, .votes = {}});
   cluster.elect(75'002, "node1", 3, {"node0", "node2"});
   const Timeline timeline = cluster.advance_to(675'000).build_live(675'003);
   REQUIRE(timeline.healthy_periods.size() == 2);

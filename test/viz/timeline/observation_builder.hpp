@@ -10,7 +10,7 @@
 namespace graftd::viz::timeline {
 
 inline RoleChanged role_change(Role role, RoleChanged::Reason reason) {
-  return {.role = role, .reason = reason, .votes = {}, .term_source = {}};
+  return {.role = role, .reason = reason, .votes = {}};
 }
 
 // Returns the fault observation for a member's disk becoming full (`active`) or recovering.
@@ -41,24 +41,6 @@ class ObservationBuilder {
     observation.cluster_id = cluster_id;
     observation.term = term;
     observation.evidence = member + "/1/" + std::to_string(++observation_count_);
-    observation.inferred = inferred;
-    observation.body = std::move(body);
-    builder.add(observation);
-    return *this;
-  }
-
-  // Adds an inferred observation from a log with whole-second timestamps, which happened at some
-  // time within second `at_s`.
-  ObservationBuilder& observe_in_second(std::int64_t at_s,
-                                        const std::string& member,
-                                        std::uint64_t term,
-                                        Body body) {
-    Observation observation;
-    observation.when = {midnight_us + at_s * 1'000'000, midnight_us + (at_s + 1) * 1'000'000};
-    observation.member = member;
-    observation.term = term;
-    observation.evidence = member + ".log:" + std::to_string(++observation_count_);
-    observation.inferred = true;
     observation.body = std::move(body);
     builder.add(observation);
     return *this;
@@ -87,8 +69,7 @@ class ObservationBuilder {
   }
 
   ObservationBuilder& campaign(std::int64_t at_ms, const std::string& member, std::uint64_t term) {
-    return observe(
-        at_ms, member, term, RoleChanged{.role = Role::candidate, .votes = {}, .term_source = {}});
+    return observe(at_ms, member, term, RoleChanged{.role = Role::candidate, .votes = {}});
   }
 
   // Makes `member` the leader of `term` with its own vote and those of `voters`, which follow it 1
@@ -99,8 +80,7 @@ class ObservationBuilder {
                             const std::vector<std::string>& voters) {
     std::vector<std::string> votes = voters;
     votes.push_back(member);
-    observe(
-        at_ms, member, term, RoleChanged{.role = Role::leader, .votes = votes, .term_source = {}});
+    observe(at_ms, member, term, RoleChanged{.role = Role::leader, .votes = votes});
     for (const std::string& other : voters) {
       observe(at_ms + 1, other, term, Following{member});
     }
@@ -140,7 +120,6 @@ class ObservationBuilder {
   }
 
   Builder builder;
-  bool inferred = false;   // Copied into each observation that observe() adds.
   std::string cluster_id;  // Copied into each observation that observe() adds.
 
  private:
