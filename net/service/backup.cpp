@@ -99,7 +99,7 @@ void BackupStream::on_leases(const kv::LeasesResponse& response,
   }
   pin_ = result.pin;
   manifest_.revisions = last_seen_ = result.revisions;
-  manifest_.auth = response.auth;
+  auth_ = response.auth;
   for (const kv::LeaseStatus& lease : response.leases) {
     manifest_.leases.emplace_back(lease.id, lease.ttl);
   }
@@ -109,17 +109,19 @@ void BackupStream::on_leases(const kv::LeasesResponse& response,
 void BackupStream::on_status(const kv::StatusResponse& status,
                              const replica::ClientResponse& /*result*/) {
   manifest_.cluster = status.cluster;
-  manifest_.alarms = status.quota.alarms;
+  alarms_ = status.quota.alarms;
   submit_step(kv::MembersRequest{.consistency = kv::ReadConsistency::local, .committed_only = true},
               &BackupStream::on_members);
 }
 
 void BackupStream::on_members(const kv::MembersResponse& response,
                               const replica::ClientResponse& /*result*/) {
+  Configuration configuration;
   for (const kv::MemberStatus& status : response.members) {
-    manifest_.configuration.members[status.id] = status.member;
+    configuration.members[status.id] = status.member;
   }
-  manifest_.configuration.unstarted = response.unstarted;
+  configuration.unstarted = response.unstarted;
+  manifest_.buckets = store::etcd::encode_buckets(auth_, alarms_, configuration);
   writer_.emplace(std::move(manifest_));
   begin_pass();
   measure();

@@ -86,6 +86,8 @@ class BackupStream : public std::enable_shared_from_this<BackupStream> {
   StartCallback on_started_;
   Revision min_revision_;           // From the linearizable read in start(); 0 if that read failed.
   store::etcd::Manifest manifest_;  // Moved into the writer.
+  kv::AuthRecord auth_;
+  kv::Alarms alarms_;
   std::optional<store::etcd::SnapshotWriter> writer_;
   replica::RevisionPin pin_;
   bool has_turn_ = false;

@@ -1,17 +1,12 @@
 #include "store/archive/state.hpp"
 
-#include "core/ensure.hpp"
 #include "core/json_writer.hpp"
 #include "core/kv/quota/quota.hpp"
-#include "store/etcd/bolt_writer.hpp"
-#include "store/etcd/row_name.hpp"
+#include "store/etcd/snapshot_writer.hpp"
 
 #include <fmt/core.h>
-#include <openssl/evp.h>
-#include <openssl/sha.h>
 
 #include <algorithm>
-#include <array>
 #include <etcd_records.pb.h>
 #include <numeric>
 #include <tuple>
@@ -67,117 +62,33 @@ struct AllKeys {
   std::vector<const Version*> versions;
 };
 
-// Writes the buckets of an exported snapshot. BoltWriter needs two passes.
-class Export {
- public:
-  Export(Archive& archive, const Moment& moment)
-      : archive_(archive), moment_(moment), all_(archive, moment) {}
-
-  std::size_t key_count() const { return all_.keys.size(); }
-
-  etcd::BoltWriter::Layout write(const etcd::BoltWriter::Layout& layout,
-                                 const std::function<void(std::string_view)>& output) {
-    bolt_ = etcd::BoltWriter(layout);
-    output_ = output;
-    write_keys();
-    write_leases();
-    const etcd::SnapshotFile& base = archive_.base(*moment_.base);
-    base.bolt().for_each_bucket([&](std::string_view name) {
-      constexpr std::array left_out = {"key", "lease", "meta", "graftd", "graftd_stamps", "alarm"};
-      if (std::ranges::count(left_out, name) == 0) {
-        write_bucket(name, read_bucket(name));
-      }
-    });
-    write_bucket("alarm", {});
-    Bucket meta = read_bucket("meta");
-    meta["finishedCompactRev"] = meta["scheduledCompactRev"] = etcd::row_name(moment_.revision, 0);
-    write_bucket("meta", meta);
-    Bucket own = read_bucket("graftd");
-    etcd_records::Extension extension;
-    extension.ParseFromString(own["extension"]);  // SnapshotFile has checked it.
-    extension.set_revision(moment_.revision.value);
-    extension.set_cluster(base.summary().cluster.text);
-    extension.set_time_us(moment_.time.time_since_epoch().count());
-    own["extension"] = extension.SerializeAsString();
-    write_bucket("graftd", own);
-    const etcd::BoltWriter::Layout result = bolt_.finish();
-    output(bolt_.take_output());
-    return result;
-  }
-
- private:
-  using Bucket = std::map<std::string, std::string>;
-
-  // etcdutl takes the store's revision from the last row; see SnapshotWriter::end_pass().
-  void write_keys() {
-    Revision row_revision;
-    std::uint64_t position = 0;
-    for_each_value(archive_, all_.versions, [&](std::size_t index, std::string_view value) {
-      const Version& version = *all_.versions[index];
-      etcd_records::KeyValue record;
-      record.set_key(std::string(all_.keys[index]));
-      record.set_create_revision(version.metadata.create_revision.value);
-      record.set_mod_revision(version.revision.value);
-      record.set_version(version.metadata.version);
-      record.set_value(std::string(value));
-      record.set_lease(version.metadata.lease.value);
-      position =
-          std::exchange(row_revision, version.revision) == version.revision ? position + 1 : 0;
-      bolt_.add(etcd::row_name(row_revision, position), record.SerializeAsString());
-      output_(bolt_.take_output());
-    });
-    if (row_revision < moment_.revision) {
-      bolt_.add(etcd::row_name(moment_.revision, 0), "");
-    }
-    bolt_.end_bucket("key");
-  }
-
-  // A key whose lease has no record would never expire.
-  void write_leases() {
-    constexpr std::int64_t unknown_ttl_s = 60;
-    std::map<std::uint64_t, std::int64_t> ttls;
+// Returns the leases of the base and those of `all`. A key whose lease has no record would never
+// expire.
+std::vector<std::pair<LeaseId, Duration>> collect_leases(const etcd::SnapshotFile& base,
+                                                         const AllKeys& all) {
+  constexpr std::int64_t unknown_ttl_s = 60;
+  constexpr std::int64_t ttl_s_max = 9'000'000'000;  // etcd's limit, which fits a Duration.
+  std::map<std::uint64_t, std::int64_t> ttls;
+  base.bolt().for_each("lease", [&](auto /*id*/, std::string_view bytes) {
     etcd_records::Lease record;
-    archive_.base(*moment_.base).bolt().for_each("lease", [&](auto /*id*/, std::string_view bytes) {
-      record.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()));
-      ttls[record.id()] = record.ttl();
-    });
-    for (const Version* version : all_.versions) {
-      if (const std::uint64_t id = version->metadata.lease.value; version->lease_ttl_s != 0) {
-        ttls[id] = static_cast<std::int64_t>(version->lease_ttl_s);
-      } else if (id != 0) {
-        ttls.try_emplace(id, unknown_ttl_s);
-      }
+    record.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()));
+    ttls[record.id()] = record.ttl();
+  });
+  for (const Version* version : all.versions) {
+    const std::uint64_t id = version->metadata.lease.value;
+    if (version->lease_ttl_s != 0) {
+      ttls[id] = static_cast<std::int64_t>(version->lease_ttl_s);
+    } else if (id != 0) {
+      ttls.try_emplace(id, unknown_ttl_s);
     }
-    record.Clear();
-    for (const auto& [id, ttl_s] : ttls) {
-      record.set_id(id);
-      record.set_ttl(ttl_s);
-      bolt_.add(etcd::to_big_endian(id), record.SerializeAsString());
-    }
-    bolt_.end_bucket("lease");
   }
-
-  Bucket read_bucket(std::string_view name) {
-    Bucket pairs;
-    archive_.base(*moment_.base).bolt().for_each(name, [&](auto key, auto value) {
-      pairs.emplace(key, value);
-    });
-    return pairs;
+  std::vector<std::pair<LeaseId, Duration>> leases;
+  for (const auto& [id, ttl_s] : ttls) {
+    leases.emplace_back(LeaseId{id},
+                        std::chrono::seconds(std::clamp<std::int64_t>(ttl_s, 0, ttl_s_max)));
   }
-
-  void write_bucket(std::string_view name, const Bucket& pairs) {
-    for (const auto& [key, value] : pairs) {
-      bolt_.add(key, value);
-    }
-    bolt_.end_bucket(std::string(name));
-  }
-
-  Archive& archive_;
-  const Moment& moment_;
-  const AllKeys all_;
-  etcd::BoltWriter bolt_{{}};
-  std::function<void(std::string_view)> output_;
-};
+  return leases;
+}
 
 }  // namespace
 
@@ -252,19 +163,24 @@ Digest digest_at(Archive& archive, const Moment& moment) {
 std::size_t export_snapshot(Archive& archive,
                             const Moment& moment,
                             const std::function<void(std::string_view)>& write) {
-  Export snapshot(archive, moment);
-  const std::unique_ptr<EVP_MD_CTX, void (*)(EVP_MD_CTX*)> checksum(EVP_MD_CTX_new(),
-                                                                    EVP_MD_CTX_free);
-  bool is_ok = checksum && EVP_DigestInit_ex(checksum.get(), EVP_sha256(), nullptr) == 1;
-  snapshot.write(snapshot.write({}, [](std::string_view) {}), [&](std::string_view bytes) {
-    is_ok = is_ok && EVP_DigestUpdate(checksum.get(), bytes.data(), bytes.size()) == 1;
-    write(bytes);
-  });
-  std::array<unsigned char, SHA256_DIGEST_LENGTH> hash{};
-  ensure(is_ok && EVP_DigestFinal_ex(checksum.get(), hash.data(), nullptr) == 1,
-         "OpenSSL computes SHA-256");
-  write(std::string(hash.begin(), hash.end()));
-  return snapshot.key_count();
+  const AllKeys all(archive, moment);
+  const etcd::SnapshotFile& base = archive.base(*moment.base);
+  etcd::SnapshotWriter writer(
+      {.cluster = base.summary().cluster,
+       .time_us = moment.time.time_since_epoch().count(),
+       .revisions = {.current = moment.revision, .compacted = moment.revision},
+       .leases = collect_leases(base, all),
+       .buckets = etcd::copy_buckets(base.bolt())});
+  while (!writer.is_finished()) {
+    for_each_value(archive, all.versions, [&](std::size_t index, std::string_view value) {
+      const Version& version = *all.versions[index];
+      writer.write_key(all.keys[index], {kv::Value(value), version.revision, version.metadata});
+      write(writer.take_output());
+    });
+    writer.end_pass();
+  }
+  write(writer.take_output());
+  return all.keys.size();
 }
 
 }  // namespace graftd::store::archive

@@ -80,6 +80,38 @@ std::map<std::string, std::string> encode_alarms(const kv::Alarms& alarms) {
 
 }  // namespace
 
+Buckets encode_buckets(const kv::AuthRecord& auth,
+                       const kv::Alarms& alarms,
+                       const Configuration& configuration) {
+  const bool has_users = auth.revision != Revision{};
+  auth::AuthState state = has_users ? auth::decode_auth_state(auth.bytes) : auth::AuthState{};
+  // A login that was ended after the backup must not be valid again.
+  std::erase_if(state.tokens, [](const auto& token) { return token.second.from_login; });
+  const AuthBuckets users = to_etcd(state, auth.revision);
+  etcd_records::Extension extension;
+  extension.set_auth_digest(users.digest().value);
+  extension.set_auth_state(auth::encode_auth_state(state));
+  return {{"alarm", encode_alarms(alarms)},
+          {"auth", users.settings},
+          {"authRoles", users.roles},
+          {"authUsers", users.users},
+          {"graftd", {{"extension", extension.SerializeAsString()}}},
+          {"members", encode_members(configuration)}};
+}
+
+Buckets copy_buckets(const BoltFile& file) {
+  Buckets buckets;
+  file.for_each_bucket([&](std::string_view name) {
+    if (name == "key" || name == "lease" || name == "graftd_stamps") {
+      return;
+    }
+    std::map<std::string, std::string>& pairs = buckets[std::string(name)];
+    file.for_each(name, [&](auto key, auto value) { pairs.emplace(key, value); });
+  });
+  buckets["alarm"].clear();
+  return buckets;
+}
+
 SnapshotWriter::SnapshotWriter(Manifest manifest)
     : manifest_(std::move(manifest)), checksum_(EVP_MD_CTX_new(), EVP_MD_CTX_free) {
   check_openssl(checksum_ ? EVP_DigestInit_ex(checksum_.get(), EVP_sha256(), nullptr) : 0);
@@ -105,11 +137,15 @@ bool SnapshotWriter::write_keys() {
   for (std::uint64_t bytes = 0; bytes < bytes_target && !unwritten_keys_.empty();) {
     std::ranges::pop_heap(unwritten_keys_, is_newer);
     const auto& [key, versioned] = unwritten_keys_.back();
-    add_row(versioned.mod_revision, key, &versioned);
+    write_key(key, versioned);
     bytes += kv::Quota::key_cost(key.size(), versioned.value.size(), {}).encoded;
     unwritten_keys_.pop_back();
   }
   return !unwritten_keys_.empty();
+}
+
+void SnapshotWriter::write_key(std::string_view key, const kv::VersionedValue& versioned) {
+  add_row(versioned.mod_revision, key, &versioned);
 }
 
 void SnapshotWriter::add(const kv::WatchEvent& event) {
@@ -131,8 +167,10 @@ void SnapshotWriter::end_stamps_row() {
   std::map<Author, std::uint32_t> numbers;
   WallInstant previous;
   for (const auto& [time, author] : stamps_) {
-    row.add_time_steps_us((time - std::exchange(previous, time)).count());
-    if (author && numbers.try_emplace(*author, numbers.size() + 1).second) {
+    row.add_time_steps_us((time - previous).count());
+    previous = time;
+    if (author && !numbers.contains(*author)) {
+      numbers.emplace(*author, numbers.size() + 1);
       etcd_records::Stamps::Author& added = *row.add_authors();
       added.set_user(author->user);
       added.set_address(author->address);
@@ -149,10 +187,19 @@ void SnapshotWriter::end_stamps_row() {
 void SnapshotWriter::add_row(Revision revision,
                              std::string_view key,
                              const kv::VersionedValue* value) {
-  row_position_ = std::exchange(row_revision_, revision) == revision ? row_position_ + 1 : 0;
-  queued_rows_.push_back({row_name(revision, row_position_) + (value != nullptr ? "" : "t"),
-                          std::string(key),
-                          value != nullptr ? std::optional(*value) : std::nullopt});
+  if (revision == row_revision_) {
+    ++row_position_;
+  } else {
+    row_revision_ = revision;
+    row_position_ = 0;
+  }
+  QueuedRow row{.name = row_name(revision, row_position_), .key = std::string(key)};
+  if (value != nullptr) {
+    row.value = *value;
+  } else {
+    row.name += "t";  // This suffix marks a tombstone.
+  }
+  queued_rows_.push_back(std::move(row));
   write_rows();
 }
 
@@ -182,7 +229,8 @@ std::vector<kv::Value> SnapshotWriter::missing_values() const {
   std::size_t bytes = 0;
   for (auto row = queued_rows_.begin(); row != queued_rows_.end() && bytes < kv::load_batch_bytes;
        ++row) {
-    bytes += values.emplace_back(row->value ? row->value->value : kv::Value()).size();
+    values.push_back(row->value ? row->value->value : kv::Value());
+    bytes += values.back().size();
   }
   return values;
 }
@@ -212,33 +260,24 @@ void SnapshotWriter::add_manifest() {
     bolt_.add(to_big_endian(id.value), lease.SerializeAsString());
   }
   bolt_.end_bucket("lease");
+
+  Buckets buckets = manifest_.buckets;
+  std::map<std::string, std::string>& meta = buckets["meta"];
   if (const Revision compacted = manifest_.revisions.compacted; compacted != Revision{}) {
-    bolt_.add("finishedCompactRev", row_name(compacted, 0));
-    bolt_.add("scheduledCompactRev", row_name(compacted, 0));
+    meta["finishedCompactRev"] = row_name(compacted, 0);
+    meta["scheduledCompactRev"] = row_name(compacted, 0);
   }
-  bolt_.end_bucket("meta");
-  add_bucket("alarm", encode_alarms(manifest_.alarms));
-  add_bucket("members", encode_members(manifest_.configuration));
-
-  // A login that was ended after the backup must not be valid again.
-  const bool has_users = manifest_.auth.revision != Revision{};
-  auth::AuthState state =
-      has_users ? auth::decode_auth_state(manifest_.auth.bytes) : auth::AuthState{};
-  std::erase_if(state.tokens, [](const auto& token) { return token.second.from_login; });
-  const AuthBuckets buckets = to_etcd(state, manifest_.auth.revision);
-  add_bucket("auth", buckets.settings);
-  add_bucket("authRoles", buckets.roles);
-  add_bucket("authUsers", buckets.users);
-
+  std::map<std::string, std::string>& own = buckets["graftd"];
   etcd_records::Extension extension;
+  extension.ParseFromString(own["extension"]);  // SnapshotFile has checked a copied one.
   extension.set_revision(manifest_.revisions.current.value);
   extension.set_cluster(manifest_.cluster.text);
   extension.set_time_us(manifest_.time_us);
-  extension.set_auth_digest(buckets.digest().value);
-  extension.set_auth_state(auth::encode_auth_state(state));
-  add_bucket(
-      "graftd",
-      {{"extension", extension.SerializeAsString()}, {"format", to_big_endian(buckets_format)}});
+  own["extension"] = extension.SerializeAsString();
+  own["format"] = to_big_endian(buckets_format);
+  for (const auto& [name, pairs] : buckets) {
+    add_bucket(name, pairs);
+  }
   end_stamps_row();
   add_bucket("graftd_stamps", std::exchange(stamps_rows_, {}));
 }

@@ -4,6 +4,7 @@
 #include "core/kv/auth_record.hpp"
 #include "core/kv/quota/alarms.hpp"
 #include "core/kv/transaction.hpp"
+#include "store/etcd/bolt_file.hpp"
 #include "store/etcd/bolt_writer.hpp"
 
 #include <cstdint>
@@ -19,20 +20,31 @@ struct evp_md_ctx_st;
 
 namespace graftd::store::etcd {
 
+// The encoded pairs of small buckets, by the name of the bucket.
+using Buckets = std::map<std::string, std::map<std::string, std::string>>;
+
+// Encodes the users, alarms and members of a store. Login tokens and automatic alarms are left out.
+Buckets encode_buckets(const kv::AuthRecord& auth,
+                       const kv::Alarms& alarms,
+                       const Configuration& configuration);
+
+// Returns the users, members and other settings of the snapshot `file`, but none of its alarms.
+// Throws CorruptFileError.
+Buckets copy_buckets(const BoltFile& file);
+
 // Everything in a snapshot except the keys and their history.
 struct Manifest {
   ClusterId cluster{};
   std::int64_t time_us = 0;  // The Unix time of the backup.
   Revisions revisions{};
   std::vector<std::pair<LeaseId, Duration>> leases{};  // IDs and TTLs, in ascending order of ID.
-  kv::AuthRecord auth{};
-  kv::Alarms alarms{};
-  Configuration configuration{};
+  Buckets buckets{};                                   // From encode_buckets() or copy_buckets().
 };
 
-// Encodes a store as an etcd snapshot (snapshot_file.hpp). The file is ordered by revision, so the
-// writer holds the name and about 80 bytes of each key that is older than the history; the values
-// are shared with the store. It also keeps about four bytes for each revision.
+// Encodes a store as an etcd snapshot (snapshot_file.hpp); it writes every backup and export. The
+// file is ordered by revision, so the writer holds the name and about 80 bytes of each key that is
+// older than the history; the values are shared with the store. It also keeps about four bytes for
+// each revision.
 //
 // The caller passes the same content twice. It adds the keys at the compacted revision, calls
 // write_keys() until none remain, adds the changes from that revision on in the order of a watch,
@@ -53,6 +65,9 @@ class SnapshotWriter {
   void add(const kv::KeyValue& kv);
   // Writes one batch of the added keys, oldest first. Returns true if more remain.
   bool write_keys();
+  // Writes one key at once. A caller that has no history, and has the keys in ascending order of
+  // their revisions, uses this in place of add() and write_keys(), so that the writer holds none.
+  void write_key(std::string_view key, const kv::VersionedValue& versioned);
   // Adds the next change, unless it is newer than the snapshot.
   void add(const kv::WatchEvent& event);
   // Returns the next batch of values without which the added rows cannot be written.

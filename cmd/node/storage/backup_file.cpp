@@ -17,9 +17,8 @@ void write_backup(const kv::StateMachine& data,
   store::etcd::Manifest manifest{.cluster = cluster,
                                  .time_us = make_revision_bump(0).wall_us,
                                  .revisions = data.revisions(),
-                                 .auth = data.auth(),
-                                 .alarms = data.quota().status().alarms,
-                                 .configuration = configuration};
+                                 .buckets = store::etcd::encode_buckets(
+                                     data.auth(), data.quota().status().alarms, configuration)};
   for (const auto& [id, lease] : data.leases().all()) {
     manifest.leases.emplace_back(id, lease.ttl);
   }

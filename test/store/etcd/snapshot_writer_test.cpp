@@ -22,9 +22,13 @@ using namespace std::chrono_literals;
 
 const kv::KeyRange all_keys = kv::prefix_range("");
 
-Manifest manifest_of(const kv::StateMachine& store) {
-  Manifest manifest{
-      .cluster = {"c1"}, .time_us = 77, .revisions = store.revisions(), .auth = store.auth()};
+Manifest manifest_of(const kv::StateMachine& store,
+                     const kv::Alarms& alarms = {},
+                     const Configuration& configuration = {}) {
+  Manifest manifest{.cluster = {"c1"},
+                    .time_us = 77,
+                    .revisions = store.revisions(),
+                    .buckets = encode_buckets(store.auth(), alarms, configuration)};
   for (const auto& [id, lease] : store.leases().all()) {
     manifest.leases.emplace_back(id, lease.ttl);
   }
@@ -220,23 +224,24 @@ TEST_CASE("a lease has its TTL in whole seconds and no remaining TTL") {
 
 TEST_CASE("only the alarms that an operator must disarm are in a snapshot") {
   const kv::StateMachine store;
-  Manifest manifest = manifest_of(store);
-  manifest.alarms.raise({kv::AlarmType::corrupt, 5});
-  manifest.alarms.raise({kv::AlarmType::no_space, 6});
-  const kv::Alarms persistent = manifest.alarms;
-  manifest.alarms.raise({.type = kv::AlarmType::no_space, .member_id = 7, .is_automatic = true});
-  CHECK((summary_of(snapshot_of(store, manifest)).alarms == persistent));
+  kv::Alarms alarms;
+  alarms.raise({kv::AlarmType::corrupt, 5});
+  alarms.raise({kv::AlarmType::no_space, 6});
+  const kv::Alarms persistent = alarms;
+  alarms.raise({.type = kv::AlarmType::no_space, .member_id = 7, .is_automatic = true});
+  CHECK((summary_of(snapshot_of(store, manifest_of(store, alarms))).alarms == persistent));
 }
 
 TEST_CASE("a snapshot lists the members in etcd's JSON") {
   const kv::StateMachine store;
-  Manifest manifest = manifest_of(store);
-  manifest.configuration.members[{"n1"}] = {.role = MemberRole::voter,
-                                            .raft_address = "a:1",
-                                            .http_address = "a:2",
-                                            .member_id = 0xf000'0000'0000'0001};
-  manifest.configuration.unstarted[2] = {"", {"https://b:1"}, true};
-  const auto members = summary_of(snapshot_of(store, manifest)).members;
+  Configuration configuration;
+  configuration.members[{"n1"}] = {.role = MemberRole::voter,
+                                   .raft_address = "a:1",
+                                   .http_address = "a:2",
+                                   .member_id = 0xf000'0000'0000'0001};
+  configuration.unstarted[2] = {"", {"https://b:1"}, true};
+  const auto members =
+      summary_of(snapshot_of(store, manifest_of(store, {}, configuration))).members;
   REQUIRE(members.size() == 2);
   CHECK(boost::json::parse(members.at("f000000000000001")) ==
         boost::json::parse(R"({"id":17293822569102704641,"name":"n1","isLearner":false,
