@@ -3,11 +3,28 @@
 #include "core/ascii.hpp"
 
 #include <algorithm>
+#include <array>
 #include <optional>
 
 namespace graftd {
 
 namespace {
+
+// A unit suffix of a duration, such as "ms", and the length of that unit in nanoseconds.
+struct TimeUnit {
+  std::string_view name;
+  std::int64_t ns;
+};
+
+// The units of Go's durations, and days. Microseconds have two names.
+constexpr std::array<TimeUnit, 8> time_units = {{{"d", 86'400'000'000'000},
+                                                 {"h", 3'600'000'000'000},
+                                                 {"m", 60'000'000'000},
+                                                 {"s", 1'000'000'000},
+                                                 {"ms", 1'000'000},
+                                                 {"us", 1'000},
+                                                 {"µs", 1'000},
+                                                 {"ns", 1}}};
 
 class DurationParser {
  public:
@@ -54,9 +71,6 @@ class DurationParser {
     }
     const std::string_view name =
         consume_while([](char c) { return !is_digit(c) && c != '.' && c != '-' && c != ' '; });
-    if (name == "d") {
-      return add(integer, fraction, std::chrono::nanoseconds(std::chrono::days(1)).count());
-    }
     const auto unit = std::ranges::find(time_units, name, &TimeUnit::name);
     return unit == time_units.end() ? DurationError::unknown_unit
                                     : add(integer, fraction, unit->ns);
@@ -93,10 +107,84 @@ class DurationParser {
   std::int64_t total_ns_ = 0;
 };
 
+// Returns `duration` as an exact decimal number of `unit`, which is a power of ten.
+std::string exact_count(Duration duration, Duration unit) {
+  std::string text = std::to_string(duration / unit);
+  Duration rest = duration % unit;
+  if (rest != Duration::zero()) {
+    text += '.';
+  }
+  while (rest != Duration::zero()) {
+    rest *= 10;
+    text += std::to_string(rest / unit);
+    rest %= unit;
+  }
+  return text;
+}
+
+// Returns the number of `unit` that is nearest to `duration`.
+std::int64_t nearest_count(Duration duration, Duration unit) {
+  const bool rounds_up = 2 * (duration % unit) >= unit;
+  return duration / unit + (rounds_up ? 1 : 0);
+}
+
 }  // namespace
 
 std::variant<std::chrono::nanoseconds, DurationError> parse_duration(std::string_view text) {
   return DurationParser(text).parse();
+}
+
+std::string format_duration(Duration duration) {
+  using namespace std::chrono_literals;
+  if (duration < 0s) {
+    return "-" + format_duration(-std::max(duration, -Duration::max()));
+  }
+  if (duration == 0s) {
+    return "0s";
+  }
+  if (duration < 1ms) {
+    return exact_count(duration, 1us) + "us";
+  }
+  if (duration < 1s) {
+    return exact_count(duration, 1ms) + "ms";
+  }
+  std::string text;
+  if (duration >= 1h) {
+    text += std::to_string(duration / 1h) + "h";
+  }
+  if (duration % 1h >= 1min) {
+    text += std::to_string(duration % 1h / 1min) + "m";
+  }
+  if (duration % 1min != 0s) {
+    text += exact_count(duration % 1min, 1s) + "s";
+  }
+  return text;
+}
+
+std::string describe_duration(Duration duration) {
+  using namespace std::chrono_literals;
+  if (duration <= 0s) {
+    return "0 ms";
+  }
+  if (duration < 1ms) {
+    return std::to_string(duration.count()) + " us";
+  }
+  if (const std::int64_t milliseconds = nearest_count(duration, 1ms); milliseconds < 1000) {
+    return std::to_string(milliseconds) + " ms";
+  }
+  if (const std::int64_t tenths = nearest_count(duration, 100ms); tenths < 100) {
+    return std::to_string(tenths / 10) + "." + std::to_string(tenths % 10) + " s";
+  }
+  if (duration < 90s) {
+    return std::to_string(nearest_count(duration, 1s)) + " s";
+  }
+  if (duration < 90min) {
+    return std::to_string(nearest_count(duration, 1min)) + " minutes";
+  }
+  if (duration < 36h) {
+    return std::to_string(nearest_count(duration, 1h)) + " hours";
+  }
+  return std::to_string(nearest_count(duration, 24h)) + " days";
 }
 
 }  // namespace graftd

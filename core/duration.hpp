@@ -1,10 +1,15 @@
 #pragma once
 
-#include <array>
+#include "core/types.hpp"
+
 #include <chrono>
 #include <cstdint>
+#include <string>
 #include <string_view>
 #include <variant>
+
+// The conversions between durations and text. Only foreign syntax, such as that of tc and of
+// grpc-timeout, is handled elsewhere.
 
 namespace graftd {
 
@@ -24,20 +29,13 @@ enum class DurationError : std::uint8_t {
 // invalid. A number without a unit is ambiguous and is rejected, even "0".
 std::variant<std::chrono::nanoseconds, DurationError> parse_duration(std::string_view text);
 
-// A unit suffix of a duration, such as "ms", and the length of that unit in nanoseconds.
-struct TimeUnit {
-  std::string_view name;
-  std::int64_t ns;
-};
+// Formats `duration` exactly, as Go does and parse_duration() reads it: "150ms", "1.5s" or "1m30s".
+// This notation is for flags, URLs, tables and the fields of log lines. It has no days, which etcd
+// does not accept.
+std::string format_duration(Duration duration);
 
-// The units of Go's durations, from longest to shortest. Microseconds have two names. Days are
-// accepted but never printed, because etcd and earlier releases do not know them.
-constexpr std::array<TimeUnit, 7> time_units = {{{"h", 3'600'000'000'000},
-                                                 {"m", 60'000'000'000},
-                                                 {"s", 1'000'000'000},
-                                                 {"ms", 1'000'000},
-                                                 {"us", 1'000},
-                                                 {"µs", 1'000},
-                                                 {"ns", 1}}};
+// Describes `duration` in a sentence, rounded to what a reader needs: "420 us", "36 ms", "9.1 s",
+// "75 s", "10 minutes" or "3 days". A negative duration counts as zero.
+std::string describe_duration(Duration duration);
 
 }  // namespace graftd
