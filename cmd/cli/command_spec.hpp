@@ -42,6 +42,8 @@ struct CommandSpec {
   std::vector<std::string> main_commands{};
   // If not empty, --help lists only these of a top-level command's flags, and --help-all lists all.
   std::vector<MainFlag> main_flags{};
+  // Returns the list of flags as plain text, for a command that parses its arguments itself.
+  std::function<std::string()> list_flags{};
 
   // Returns the operands that shell completion offers. `typed` has the complete words after the
   // top-level command, such as {"members", "remove"} for `graftd client members remove`.

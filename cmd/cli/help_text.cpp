@@ -152,6 +152,9 @@ std::string help_text(const Command& command, HelpForm form) {
   if (!spec.examples.empty()) {
     text += "\nExample:\n" + indent_lines(spec.examples) + "\n";
   }
+  if (spec.list_flags) {
+    text += spec.list_flags();
+  }
   return text;
 }
 

@@ -130,6 +130,7 @@ cli::Command& add_etcd_command(cli::Command& graftd) {
            "The data directory may be that of a stopped etcd member. With `check` before the "
            "flags, the command only reports what would prevent that, and can run beside etcd.",
        .examples = "graftd etcd --name kv1 --data-dir /var/lib/etcd",
+       .list_flags = flags_help,
        .env_prefix = ""},
       [](const cli::Invocation& invocation) {
         return run_etcd_command(invocation.command, invocation.operands);
@@ -152,7 +153,7 @@ int run_etcd_command(const cli::Command& command, const std::vector<std::string>
     return 2;
   }
   if (settings.wants_help) {
-    std::cout << cli::help_text(command) << flags_help();
+    std::cout << cli::help_text(command);
     return 0;
   }
   if (settings.version) {

@@ -2,6 +2,7 @@
 #include "cmd/cli/help_text.hpp"
 #include "cmd/cli/hints.hpp"
 #include "cmd/help/completion.hpp"
+#include "cmd/help/flag_reference.hpp"
 #include "cmd/help/man_page.hpp"
 #include "cmd/help/version.hpp"
 #include "cmd/subcommands.hpp"
@@ -16,6 +17,7 @@
 //   graftd man [PAGE]                prints a man page in roff (man_page.hpp)
 //   graftd completion bash|zsh|fish  prints a shell completion script (completion.hpp)
 //   graftd __complete WORD...        hidden; prints the candidates for the last word
+//   graftd __flags                   hidden; prints docs/reference/flags.md (flag_reference.hpp)
 //   graftd version                   prints the versions of graftd and its libraries (version.hpp)
 //
 // Help, man pages and completion are generated at run time from the command tree
@@ -54,6 +56,11 @@ int print_man_page(const cli::Invocation& invocation) {
         "or graftd-chaos: graftd man graftd-node");
   }
   invocation.streams.out << render_man_page(graftd, *program, man_page_date());
+  return 0;
+}
+
+int print_flag_reference(const cli::Invocation& invocation) {
+  invocation.streams.out << render_flag_reference(*invocation.command.parent());
   return 0;
 }
 
@@ -112,6 +119,7 @@ void add_help_commands(cli::Command& graftd) {
   version.set_action(
       [&as_json](const cli::Invocation& invocation) { return print_version(invocation, as_json); });
   graftd.add_command({.name = "__complete"}, print_candidates);
+  graftd.add_command({.name = "__flags"}, print_flag_reference);
 }
 
 }  // namespace graftd::help

@@ -1,6 +1,6 @@
 """Checks the documentation against `graftd ... --help`.
 
-Every flag that a page mentions must exist, every flag in the help must be documented, and the table of
+Every flag that a page mentions must exist, the generated flag reference must be up to date, and the table of
 limits must have the same defaults as the help. Each check_* function yields Findings.
 """
 
@@ -13,12 +13,8 @@ import subprocess
 
 from pages import Finding
 
-# The page that must document all flags of each subcommand.
-REFERENCE_PAGES = {"etcd": "docs/guides/replacing-etcd.md",
-                   "node": "docs/reference/configuration.md", "client": "docs/guides/command-line-client.md",
-                   "archive": "docs/guides/archive.md",
-                   "vizor": "docs/guides/web-ui.md", "chaos": "docs/guides/fault-injection.md",
-                   "demo": "docs/guides/fault-injection.md"}
+CONFIGURATION = "docs/reference/configuration.md"
+FLAG_REFERENCE = "docs/reference/flags.md"
 INVARIANTS = "docs/reference/invariants.md"
 LIMITS = "docs/reference/limits.md"
 UNITS = {"KiB": 1 << 10, "MiB": 1 << 20, "GiB": 1 << 30}
@@ -138,7 +134,7 @@ def code_texts(page):
 
 def is_hidden_flag(page, flag, commands, program):
     """Returns True if `graftd node` accepts `flag` and `page` is the one page that may list hidden flags."""
-    return (page.path == REFERENCE_PAGES["node"]
+    return (page.path == CONFIGURATION
             and help_of(program, ("node", f"-{flag}=1")) == commands[("node",)].text)
 
 
@@ -179,21 +175,12 @@ def check_scripts(root, page):
                         yield Finding(f"{page.path}:{line}: {word} has no option --{flag}")
 
 
-def check_documented(pages, commands):
-    """Checks that every flag appears on its reference page, or on any page if it has none."""
-    documented = {page.path: {flag for _, text in code_texts(page)
-                              for flag in re.findall(r"(?<![\w-])--?(?:\[experimental-])?([a-zA-Z][\w-]*)", text)}
-                  for page in pages}
-    everywhere = set().union(*documented.values())
-    missing = {}
-    for path, command in sorted(commands.items()):
-        reference = REFERENCE_PAGES.get(path[0]) if path else None
-        for flag, description in command.flags.items():
-            if flag not in (documented.get(reference, set()) if reference else everywhere):
-                missing.setdefault((reference or "README.md", path[:1], flag), (path, description))
-    for (reference, _, flag), (path, description) in missing.items():
-        yield Finding(f"{reference}:1: `graftd {' '.join(path)}` has -{flag}, but this page does not "
-                      f"mention it; its help text is: {description}")
+def check_reference(root, page, program):
+    """Checks that the flag reference is what the program generates."""
+    generated = subprocess.run([program, "__flags"], capture_output=True, text=True, timeout=20, check=True).stdout
+    with open(os.path.join(root, page.path), encoding="utf-8") as file:
+        if file.read() != generated:
+            yield Finding(f"{page.path}:1: the flags have changed; run `graftd __flags >{page.path}`")
 
 
 def check_invariants(page, program):
@@ -262,4 +249,5 @@ def findings(root, pages, program):
               for finding in check_limits(root, page, commands)),
             *(finding for page in pages for finding in check_flags_exist(page, commands, program)),
             *(finding for page in pages for finding in check_scripts(root, page)),
-            *check_documented(pages, commands)]
+            *(finding for page in pages if page.path == FLAG_REFERENCE
+              for finding in check_reference(root, page, program))]

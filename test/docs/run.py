@@ -3,7 +3,7 @@
 
 Usage: test/docs/run.py [--graftd PATH] [--root DIR] [--invert] [links | flags | commands] [PAGE...]
   links      every link, #anchor and mentioned page exists, and every page is reachable from the README
-  flags      every documented flag exists, and every flag in --help is documented
+  flags      every documented flag exists, and the generated flag reference is up to date
   commands   every ```shell block runs successfully; pages.py describes the directives
 By default all three checks run. Each finding is printed as "PAGE:LINE: problem; how to fix it".
 The exit code is 1 if there is a finding, and 77 if this machine cannot run `commands`.

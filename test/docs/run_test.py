@@ -145,10 +145,9 @@ class DocumentationChecks(unittest.TestCase):
         self.write("README.md", README + "Say `-hidden`.\n")
         self.expect("graftd has no flag -hidden", "flags")
 
-    def test_reports_an_undocumented_flag(self):
-        self.write("docs/reference/configuration.md", SETTINGS.replace("`-quiet`", "something"))
-        self.expect("`graftd node` has -quiet, but this page does not mention it; its help text is: "
-                    "say less", "flags")
+    def test_reports_an_outdated_flag_reference(self):
+        self.write("docs/reference/flags.md", "# Flags\n")
+        self.expect("docs/reference/flags.md:1: the flags have changed", "flags")
 
     def test_reports_a_limit_whose_default_differs_from_the_help(self):
         self.write("docs/reference/limits.md", LIMITS.replace("2 KiB", "2,000"))
