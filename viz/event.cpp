@@ -11,6 +11,7 @@
 #include <array>
 #include <charconv>
 #include <functional>
+#include <utility>
 
 namespace graftd::viz {
 namespace {
@@ -243,14 +244,23 @@ Body parse_apply(const Details& details) {
   return apply;
 }
 
-Body parse_config_change(const Details& details) {
+ConfigChange::Phase parse_config_phase(std::string_view name) {
   using Phase = ConfigChange::Phase;
+  if (name == "appended") {
+    return Phase::appended;
+  }
+  if (name == "committed") {
+    return Phase::committed;
+  }
+  if (name == "rolled-back") {
+    return Phase::rolled_back;
+  }
+  return Phase::other;
+}
+
+Body parse_config_change(const Details& details) {
   ConfigChange change{.index = get_count(details, "index"), .kind = get_name(details, "kind")};
-  const std::string_view phase = get_string(details, "phase");
-  change.phase = phase == "appended"      ? Phase::appended
-                 : phase == "committed"   ? Phase::committed
-                 : phase == "rolled-back" ? Phase::rolled_back
-                                          : Phase::other;
+  change.phase = parse_config_phase(get_string(details, "phase"));
   change.voters = get_voters(details);
   change.voter_names = get_names(details, "voters");
   change.learners = get_names(details, "learners");
@@ -283,20 +293,30 @@ void parse_message_id(std::string_view id, MessageEvent& message) {
   message.seq = parse_number(id.substr(last + 1));
 }
 
-Body parse_message(const Details& details, bool received) {
+MessageEvent::Kind parse_message_kind(std::string_view name) {
   using Kind = MessageEvent::Kind;
+  constexpr auto kinds = std::to_array<std::pair<std::string_view, Kind>>({
+      {"AppendEntries", Kind::append},
+      {"AppendEntriesReply", Kind::append_reply},
+      {"RequestVote", Kind::vote},
+      {"RequestVoteReply", Kind::vote_reply},
+      {"PreVoteReply", Kind::pre_vote_reply},
+      {"InstallSnapshot", Kind::snapshot},
+  });
+  for (const auto& [known_name, kind] : kinds) {
+    if (name == known_name) {
+      return kind;
+    }
+  }
+  return Kind::other;
+}
+
+Body parse_message(const Details& details, bool received) {
   MessageEvent message{.received = received};
   parse_message_id(get_string(details, "id"), message);
   message.peer = get_name(details, received ? "from" : "to");
-  const std::string_view kind = get_string(details, "kind");
   message.pre_vote = get_bool(details, "pre");
-  message.kind = kind == "AppendEntries"        ? Kind::append
-                 : kind == "AppendEntriesReply" ? Kind::append_reply
-                 : kind == "RequestVote"        ? Kind::vote
-                 : kind == "RequestVoteReply"   ? Kind::vote_reply
-                 : kind == "PreVoteReply"       ? Kind::pre_vote_reply
-                 : kind == "InstallSnapshot"    ? Kind::snapshot
-                                                : Kind::other;
+  message.kind = parse_message_kind(get_string(details, "kind"));
   message.term = get_count(details, "mterm");
   message.prev_index = get_count(details, "prev_index");
   message.entry_count = get_count(details, "n");

@@ -13,10 +13,14 @@ inline void log_vizor_notice(const viz::LogNotice& notice) {
     message.fields.emplace_back(field.key, field.value);
     message.fields.back().is_number = field.is_number;
   }
-  logging::log_at(notice.level == viz::LogNotice::Level::info   ? logging::Level::info
-                  : notice.level == viz::LogNotice::Level::warn ? logging::Level::warn
-                                                                : logging::Level::error,
-                  message);
+  switch (notice.level) {
+    case viz::LogNotice::Level::info:
+      return logging::log_at(logging::Level::info, message);
+    case viz::LogNotice::Level::warn:
+      return logging::log_at(logging::Level::warn, message);
+    case viz::LogNotice::Level::error:
+      return logging::log_at(logging::Level::error, message);
+  }
 }
 
 }  // namespace graftd::vizor

@@ -34,8 +34,11 @@ void replace_address(std::string& text,
                      const std::string& address,
                      const std::string& replacement) {
   constexpr std::string_view digits = "0123456789";
-  for (std::size_t pos = 0;
-       !address.empty() && (pos = text.find(address, pos)) != std::string::npos;) {
+  if (address.empty()) {
+    return;
+  }
+  for (std::size_t pos = text.find(address); pos != std::string::npos;
+       pos = text.find(address, pos)) {
     const std::size_t end = pos + address.size();
     const bool is_full_match =
         end == text.size() || digits.find(text[end]) == std::string_view::npos;

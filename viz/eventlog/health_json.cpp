@@ -127,7 +127,10 @@ class HealthSummary {
     std::string kinds;
     for (const ingest::FaultChange& fault : view_.faults()) {
       if (kinds.find(fault.kind) == std::string::npos) {
-        kinds += (kinds.empty() ? "" : ", ") + (fault.kind.empty() ? "a fault" : fault.kind);
+        if (!kinds.empty()) {
+          kinds += ", ";
+        }
+        kinds += fault.kind.empty() ? "a fault" : fault.kind;
       }
     }
     return kinds.empty() ? kinds : fmt::format("{}{} active", separator, kinds);
@@ -183,8 +186,11 @@ json::object health_object(const ClusterView& view,
                            std::int64_t now_us,
                            const timeline::Timeline* timeline) {
   const HealthSummary summary(view, timeline, now_us);
-  json::object health{{"level", timeline == nullptr ? "warn" : name_of(timeline->now.level)},
-                      {"text", string_value(timeline == nullptr ? "" : summary.text())}};
+  json::object health{{"level", "warn"}, {"text", ""}};
+  if (timeline != nullptr) {
+    health["level"] = name_of(timeline->now.level);
+    health["text"] = string_value(summary.text());
+  }
   json::object nodes;
   for (const auto& [name, node] : view.nodes()) {
     nodes[to_valid_utf8(name)] = node_json(node, summary.liveness(name, node));

@@ -82,7 +82,8 @@ std::int64_t MemberClocks::correction_us(const ingest::StoredEvent& event, std::
       return candidate_us;
     }
   }
-  return correction_us_ = error_us;
+  correction_us_ = error_us;
+  return error_us;
 }
 
 }  // namespace graftd::viz::eventlog

@@ -49,7 +49,9 @@ void ReorderBuffer::drain_ordered(std::int64_t now_us, std::vector<ingest::Store
       ++it;
       continue;
     }
-    released_ = far_ahead ? released_ : std::max(released_, hlc);
+    if (!far_ahead) {
+      released_ = std::max(released_, hlc);
+    }
     out.push_back(std::move(it->second));
     it = pending_.erase(it);
   }

@@ -218,10 +218,12 @@ std::string describe_append(const Details& details, const StoredEvent&) {
 std::string describe_commit(const Details& details, const StoredEvent&) {
   const std::uint64_t from = get_uint(details, "from").value_or(0) + 1;
   const std::uint64_t to = get_uint(details, "to").value_or(from);
-  return fmt::format("commits {}{}{}",
-                     from < to ? fmt::format("{} to ", from) : std::string(),
-                     to,
-                     get_string(details, "by") == "quorum" ? ": stored on a quorum" : "");
+  std::string text =
+      from < to ? fmt::format("commits {} to {}", from, to) : fmt::format("commits {}", to);
+  if (get_string(details, "by") == "quorum") {
+    text += ": stored on a quorum";
+  }
+  return text;
 }
 
 std::string describe_config_change(const Details& details, const StoredEvent&) {

@@ -53,7 +53,12 @@ std::string describe_partition(const Link& link) {
 }
 
 std::string describe_messages(const Link& link, const std::string& rpc) {
-  const std::string noun = rpc == "append" ? "entries " : rpc == "vote" ? "votes " : "messages ";
+  std::string noun = "messages ";
+  if (rpc == "append") {
+    noun = "entries ";
+  } else if (rpc == "vote") {
+    noun = "votes ";
+  }
   const bool all_peers = link.peer.empty();
   if (link.direction == "in") {
     return fmt::format(
@@ -138,8 +143,14 @@ std::string describe_generic_fault(const json::object& params,
   if (const std::string text = scalar_to_string(find_field(params, "text")); !text.empty()) {
     return std::string(truncate_utf8(text, fault_text_bytes_max));
   }
-  return (kind.empty() ? "fault" : kind) + (link.node.empty() ? "" : " of " + link.node) +
-         (link.peer.empty() ? "" : " from " + link.peer);
+  std::string text = kind.empty() ? "fault" : kind;
+  if (!link.node.empty()) {
+    text += " of " + link.node;
+  }
+  if (!link.peer.empty()) {
+    text += " from " + link.peer;
+  }
+  return text;
 }
 
 }  // namespace

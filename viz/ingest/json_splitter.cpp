@@ -26,7 +26,8 @@ std::optional<std::size_t> bracketed_size(std::string_view text) {
     } else if (c == '{' || c == '[') {
       ++depth;
     } else if (c == '}' || c == ']') {
-      if (--depth == 0) {
+      --depth;
+      if (depth == 0) {
         return pos + 1;
       }
     }

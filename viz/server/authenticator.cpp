@@ -205,8 +205,12 @@ void Authenticator::audit(bool allowed,
                           std::string_view action,
                           const Identity& identity,
                           const std::string& remote) {
-  denied_count_ += allowed ? 0 : 1;
-  if (++(allowed ? allowed_this_minute_ : denied_this_minute_) <= audit_lines_per_minute_max) {
+  if (!allowed) {
+    ++denied_count_;
+  }
+  std::size_t& this_minute = allowed ? allowed_this_minute_ : denied_this_minute_;
+  ++this_minute;
+  if (this_minute <= audit_lines_per_minute_max) {
     const std::vector<LogNotice::Field> fields{
         {"who", identity.name.empty() ? std::string("unauthenticated") : identity.name},
         {"from", remote},
@@ -217,12 +221,13 @@ void Authenticator::audit(bool allowed,
 }
 
 void Authenticator::log_suppressed_audits() {
-  const auto drain_suppressed = [](std::size_t& count) {
-    return std::max(std::exchange(count, 0), audit_lines_per_minute_max) -
-           audit_lines_per_minute_max;
+  const auto suppressed = [](std::size_t count) {
+    return count - std::min(count, audit_lines_per_minute_max);
   };
-  const std::size_t denied = drain_suppressed(denied_this_minute_);
-  const std::size_t allowed = drain_suppressed(allowed_this_minute_);
+  const std::size_t denied = suppressed(denied_this_minute_);
+  const std::size_t allowed = suppressed(allowed_this_minute_);
+  denied_this_minute_ = 0;
+  allowed_this_minute_ = 0;
   if (denied + allowed > 0) {
     logger_(LogNotice::warning("audit: lines suppressed in the last minute",
                                {{"denied", denied}, {"allowed", allowed}}));

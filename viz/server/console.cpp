@@ -47,7 +47,8 @@ revert::Plan make_plan(etcdclient::Client& client,
   }
   std::size_t bytes = 0;
   const auto count = [&](std::size_t added) {
-    if ((bytes += sizeof(revert::Step) + added) > bytes_max) {
+    bytes += sizeof(revert::Step) + added;
+    if (bytes > bytes_max) {
       throw revert::PlanError(
           "these keys are too large for vizor; choose a longer prefix, or use graftd client "
           "revert");
@@ -106,7 +107,11 @@ http::Response revert_keys(const http::Request& request, etcdclient::Options clu
       std::ranges::for_each(plan.steps, [&](const revert::Step& step) { add_step(rows, step); });
     } else {
       write_steps(client, plan.steps, [&](const revert::Step& step) {
-        step.skipped.empty() ? void(++written) : add_step(rows, step);
+        if (step.skipped.empty()) {
+          ++written;
+        } else {
+          add_step(rows, step);
+        }
       });
     }
     return http::json_response(200,
@@ -122,10 +127,13 @@ http::Response revert_keys(const http::Request& request, etcdclient::Options clu
   } catch (const grpc::CallError& error) {
     const bool is_anonymous = error.code == grpc::StatusCode::unauthenticated ||
                               std::string_view(error.what()).ends_with("user name is empty");
-    return error.code == grpc::StatusCode::permission_denied
-               ? failure(403, "forbidden", error.what())
-           : is_anonymous ? failure(401, "unauthenticated", error.what())
-                          : failure(400, "bad_request", error.what());
+    if (error.code == grpc::StatusCode::permission_denied) {
+      return failure(403, "forbidden", error.what());
+    }
+    if (is_anonymous) {
+      return failure(401, "unauthenticated", error.what());
+    }
+    return failure(400, "bad_request", error.what());
   } catch (const etcdclient::Unavailable& error) {
     return failure(502, "cluster_unavailable", error.what());
   }

@@ -130,7 +130,9 @@ http::Response StoreProxy::forward(StoreRequest request, bool uses_own_credentia
                       {.is_vizor = caller.is_vizor},
                       quorum_probe_timeout);
     has_quorum = probe && probe->status < 500;
-    chosen = probe || (probe.error().is_permanent && !has_response) ? index : chosen;
+    if (probe || (probe.error().is_permanent && !has_response)) {
+      chosen = index;
+    }
     has_response = has_response || probe.has_value();
     is_misconfigured = is_misconfigured || (!probe && probe.error().is_permanent);
   }

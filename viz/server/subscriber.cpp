@@ -146,7 +146,9 @@ std::string Subscriber::welcome_message(const StartPosition& start) const {
 
 std::string Subscriber::skip_message(const std::string& health, std::int64_t now_us) {
   StartPosition start = start_at_tail(now_us);
-  start.keyframe = start.from == event_log_.journal().next() ? health : start.keyframe;
+  if (start.from == event_log_.journal().next()) {
+    start.keyframe = health;
+  }
   std::string out = "{\"type\":\"skip\"";
   append_number_field(out, "from", cursor_);
   append_number_field(out, "to", start.from);

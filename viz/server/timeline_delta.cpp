@@ -23,7 +23,9 @@ std::string timeless_overview_json(const timeline::Timeline& timeline) {
   const std::int64_t now_us = std::exchange(overview.now.at_us, 0);
   const auto clear_open_ends = [&](auto& spans) {
     for (auto& span : spans) {
-      span.to_us = span.to_us == now_us ? 0 : span.to_us;
+      if (span.to_us == now_us) {
+        span.to_us = 0;
+      }
     }
   };
   clear_open_ends(overview.leaders);

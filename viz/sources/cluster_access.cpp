@@ -71,12 +71,16 @@ std::vector<HostPort> ClusterAccess::addresses(bool has_credentials) const {
 }
 
 etcdclient::Options ClusterAccess::etcd_options(const Caller& caller) const {
-  const bool has_own_token = caller.is_vizor && caller.token.empty();
-  return {.endpoints = addresses(true),
-          .certificates = caller.is_vizor ? options_.own.certificates : options_.trusted_cas,
-          .token = has_own_token ? options_.own.token : caller.token,
-          .user = has_own_token ? options_.user : "",
-          .password = options_.password};
+  etcdclient::Options options{
+      .endpoints = addresses(true),
+      .certificates = caller.is_vizor ? options_.own.certificates : options_.trusted_cas,
+      .token = caller.token,
+      .password = options_.password};
+  if (caller.is_vizor && caller.token.empty()) {
+    options.token = options_.own.token;
+    options.user = options_.user;
+  }
+  return options;
 }
 
 ClusterAccess::Discovery ClusterAccess::discover() {

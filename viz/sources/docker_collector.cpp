@@ -271,7 +271,8 @@ void DockerCollector::Impl::finish_sync() {
   }
   for (const std::string& id : std::exchange(to_open, {})) {
     if (open_count >= options.containers_max) {
-      if (!std::exchange(logged_limit, true)) {
+      if (!logged_limit) {
+        logged_limit = true;
         env.logger(LogNotice::warning(
             "too many containers; skipping",
             {{"container", containers[id].name}, {"containers_max", options.containers_max}}));
@@ -283,7 +284,8 @@ void DockerCollector::Impl::finish_sync() {
     open_log(id);
   }
   failures = 0;
-  if (std::exchange(logged_failure, false) || !std::exchange(logged_connected, true)) {
+  if (logged_failure || !logged_connected) {
+    logged_failure = false;
     logged_connected = true;
     env.logger(
         LogNotice::info("connected to container engine",

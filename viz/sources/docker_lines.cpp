@@ -220,7 +220,8 @@ bool DockerLogCursor::record_if_new(const DockerLine& line) {
   if (!expected_duplicates_.empty()) {
     const auto duplicate = expected_duplicates_.find(hash);
     if (duplicate != expected_duplicates_.end()) {
-      if (--duplicate->second == 0) {
+      --duplicate->second;
+      if (duplicate->second == 0) {
         expected_duplicates_.erase(duplicate);
       }
       return false;

@@ -79,7 +79,8 @@ void DockerCollector::Impl::on_log_data(const std::string& id,
     container.parser.reset();
     merger.close(id);
     schedule_log_retry(container);
-  } else if (merger.is_full(id) && !std::exchange(container.paused, true)) {
+  } else if (merger.is_full(id) && !container.paused) {
+    container.paused = true;
     container.log_stream->pause();
   }
   deliver_next();
@@ -113,7 +114,8 @@ void DockerCollector::Impl::on_log_end(const std::string& id,
     schedule_log_retry(container);
   } else if (status >= 500 || status == 400) {
     container.unreadable = error_body.find("not support reading") != std::string::npos;
-    if (!std::exchange(container.logged_error, true)) {
+    if (!container.logged_error) {
+      container.logged_error = true;
       report_log_error(id, container, "its log cannot be read: " + parse_error_message(error_body));
     }
     schedule_log_retry(container);
@@ -206,9 +208,10 @@ void DockerCollector::Impl::deliver_next() {
 }
 
 void DockerCollector::Impl::schedule_delivery() {
-  if (std::exchange(delivery_scheduled, true)) {
+  if (delivery_scheduled) {
     return;
   }
+  delivery_scheduled = true;
   delivery_timer.expires_after(delivery_retry_delay);
   delivery_timer.async_wait([self = shared_from_this()](const boost::system::error_code& ec) {
     self->delivery_scheduled = false;

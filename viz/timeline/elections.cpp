@@ -252,17 +252,16 @@ std::optional<Incident> LeaderlessDetector::render(const Cluster& cluster) const
     return std::nullopt;
   }
   const std::string duration = format_duration(elapsed(from_, to_));
+  const TextSpan outcome = plain(names.size() > 1 ? "none was" : "was not");
   Incident incident{
       .id = first_event_id_,
       .from = from_,
       .to = std::nullopt,
       .kind = "no-leader-elected",
       .level = Level::bad,
-      .title = format_text("{} requested votes {} times in {}, and {} elected.",
-                           {strong(format_list(names)),
-                            strong(format_count(elections)),
-                            {.text = duration, .evidence = {}},
-                            {.text = names.size() > 1 ? "none was" : "was not", .evidence = {}}}),
+      .title = format_text(
+          "{} requested votes {} times in {}, and {} elected.",
+          {strong(format_list(names)), strong(format_count(elections)), plain(duration), outcome}),
       .impact = {},
       .cause = unreachable_.empty() ? diagnosis::CauseCode::unknown
                                     : diagnosis::CauseCode::peer_unreachable,
