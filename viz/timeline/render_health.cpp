@@ -278,23 +278,19 @@ Health health_from_events(const Cluster& cluster,
   } else if (counts) {
     problem = {plain(diagnosis::describe_worst(findings))};
   }
-                                : Text{};
-                                if (!problem.empty()) {
-                                  // A missing leader or member remains the headline.
-                                  if (health.level == Level::ok ||
-                                      (health.level == Level::warn && !cluster.known_leader())) {
-                                    health.title.front() = problem;
-                                  }
-                                  // A cluster that has lost a member but has a quorum is only
-                                  // degraded.
-                                  const bool fails_requests =
-                                      counts && worst->severity == diagnosis::Severity::critical &&
-                                      worst->cause != diagnosis::CauseCode::peer_unreachable &&
-                                      worst->cause != diagnosis::CauseCode::process_stopped;
-                                  health.level = std::max(
-                                      health.level, fails_requests ? Level::bad : Level::warn);
-                                }
-                                return health;
+  if (!problem.empty()) {
+    // A missing leader or member remains the headline.
+    if (health.level == Level::ok || (health.level == Level::warn && !cluster.known_leader())) {
+      health.title.front() = problem;
+    }
+    // A cluster that has lost a member but has a quorum is only
+    // degraded.
+    const bool fails_requests = counts && worst->severity == diagnosis::Severity::critical &&
+                                worst->cause != diagnosis::CauseCode::peer_unreachable &&
+                                worst->cause != diagnosis::CauseCode::process_stopped;
+    health.level = std::max(health.level, fails_requests ? Level::bad : Level::warn);
+  }
+  return health;
 }
 
 }  // namespace
