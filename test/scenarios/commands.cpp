@@ -1,6 +1,6 @@
 #include "test/scenarios/commands.hpp"
 
-#include "viz/sim/describe.hpp"
+#include "test/sim/checked/describe.hpp"
 
 #include <algorithm>
 #include <chrono>

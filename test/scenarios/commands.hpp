@@ -141,7 +141,7 @@
 //
 // ---- Output ----
 //
-// "t3" means term 3, and "5@2" means index 5 of term 2. viz/sim/describe.cpp formats the
+// "t3" means term 3, and "5@2" means index 5 of term 2. test/sim/checked/describe.cpp formats the
 // messages, events and responses.
 //
 //   > n0>n1 t2 ...        A message was delivered.

@@ -1,6 +1,6 @@
 #include "test/scenarios/scenario_cluster.hpp"
 
-#include "viz/sim/describe.hpp"
+#include "test/sim/checked/describe.hpp"
 #include "viz/sim/network.hpp"
 
 #include <utility>

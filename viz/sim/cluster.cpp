@@ -2,7 +2,7 @@
 
 #include "core/raft/message.hpp"
 #include "core/replica/base/payloads.hpp"
-#include "viz/sim/describe.hpp"
+#include "test/sim/checked/describe.hpp"
 #include "viz/sim/network.hpp"
 #include "viz/sim/violation.hpp"
 

@@ -1,11 +1,11 @@
 #pragma once
 
-#include "viz/sim/checker.hpp"
+#include "test/sim/checked/checker.hpp"
+#include "test/sim/checked/trace_hash.hpp"
 #include "viz/sim/event_lines.hpp"
 #include "viz/sim/network.hpp"
 #include "viz/sim/plan.hpp"
 #include "viz/sim/request_tracker.hpp"
-#include "viz/sim/trace_hash.hpp"
 
 #include <functional>
 #include <map>

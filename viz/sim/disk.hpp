@@ -3,7 +3,7 @@
 #include "core/kv/command.hpp"
 #include "core/replica/base/effects.hpp"
 #include "core/replica/replica.hpp"
-#include "viz/sim/coverage.hpp"
+#include "test/sim/checked/coverage.hpp"
 
 #include <cstdint>
 #include <deque>

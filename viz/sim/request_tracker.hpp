@@ -1,6 +1,6 @@
 #pragma once
 
-#include "viz/sim/coverage.hpp"
+#include "test/sim/checked/coverage.hpp"
 #include "viz/sim/node.hpp"
 
 #include <cstdint>

@@ -1,8 +1,8 @@
 #pragma once
 
+#include "test/sim/checked/checker.hpp"
+#include "test/sim/checked/coverage.hpp"
 #include "test/sim/search/history.hpp"
-#include "viz/sim/checker.hpp"
-#include "viz/sim/coverage.hpp"
 #include "viz/sim/event_lines.hpp"
 #include "viz/sim/node.hpp"
 #include "viz/sim/plan.hpp"

@@ -1,11 +1,11 @@
 #pragma once
 
+#include "test/sim/checked/coverage.hpp"
 #include "test/sim/search/administrator.hpp"
 #include "test/sim/search/clients.hpp"
 #include "test/sim/search/event_faults.hpp"
 #include "test/sim/search/random_plan.hpp"
 #include "viz/sim/cluster.hpp"
-#include "viz/sim/coverage.hpp"
 #include "viz/sim/disk.hpp"
 #include "viz/sim/event_lines.hpp"
 

@@ -1,8 +1,8 @@
 #pragma once
 
 #include "core/formation/rules.hpp"
+#include "test/sim/checked/coverage.hpp"
 #include "test/sim/timeline/leader_faults.hpp"
-#include "viz/sim/coverage.hpp"
 
 #include <cstdint>
 #include <functional>

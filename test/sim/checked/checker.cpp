@@ -1,8 +1,8 @@
-#include "viz/sim/checker.hpp"
+#include "test/sim/checked/checker.hpp"
 
 #include "core/raft/progress.hpp"
 #include "core/replica/base/payloads.hpp"
-#include "viz/sim/describe.hpp"
+#include "test/sim/checked/describe.hpp"
 #include "viz/sim/violation.hpp"
 
 #include <fmt/core.h>

@@ -1,4 +1,4 @@
-#include "viz/sim/ledger.hpp"
+#include "test/sim/checked/ledger.hpp"
 
 #include "core/kv/command.hpp"
 #include "viz/sim/violation.hpp"

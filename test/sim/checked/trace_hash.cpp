@@ -1,4 +1,4 @@
-#include "viz/sim/trace_hash.hpp"
+#include "test/sim/checked/trace_hash.hpp"
 
 #include "core/bytes.hpp"
 #include "core/configuration.hpp"

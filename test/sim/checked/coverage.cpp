@@ -1,4 +1,4 @@
-#include "viz/sim/coverage.hpp"
+#include "test/sim/checked/coverage.hpp"
 
 namespace graftd::sim {
 

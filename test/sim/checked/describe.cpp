@@ -1,4 +1,4 @@
-#include "viz/sim/describe.hpp"
+#include "test/sim/checked/describe.hpp"
 
 #include "core/kv/command.hpp"
 #include "core/overloaded.hpp"

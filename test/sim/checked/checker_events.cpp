@@ -1,5 +1,5 @@
 #include "core/raft/progress.hpp"
-#include "viz/sim/checker.hpp"
+#include "test/sim/checked/checker.hpp"
 #include "viz/sim/violation.hpp"
 
 #include <fmt/core.h>

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "viz/sim/coverage.hpp"
-#include "viz/sim/ledger.hpp"
+#include "test/sim/checked/coverage.hpp"
+#include "test/sim/checked/ledger.hpp"
 #include "viz/sim/node.hpp"
 
 #include <map>
