@@ -61,7 +61,7 @@ graftd_test_module(core/kv)
 graftd_test_module(core/raft)
 graftd_test_module(core/replica)
 graftd_test_module(core/formation)
-graftd_test_module(store LIBRARIES graftd_viz_sim)
+graftd_test_module(store LIBRARIES graftd_sim_checked)
 graftd_test_module(store/log store/scratch.cpp LIBRARIES graftd_core_formation)
 graftd_test_module(store/state store/scratch.cpp)
 graftd_test_module(store/etcd store/scratch.cpp LIBRARIES graftd_store_log)
@@ -138,7 +138,7 @@ endif()
 
 # Mutation tests: every mutant in test/mutants must be caught by a scenario or by the simulator.
 if(GRAFTD_MUTANTS)
-  set(libraries $<TARGET_FILE:graftd_sim_storage> $<TARGET_FILE:graftd_viz_sim>
+  set(libraries $<TARGET_FILE:graftd_sim_storage> $<TARGET_FILE:graftd_sim_checked> $<TARGET_FILE:graftd_viz_sim>
                 $<TARGET_FILE:graftd_sim_search> $<TARGET_FILE:graftd_viz_check>
                 $<TARGET_FILE:graftd_viz_common> $<TARGET_FILE:graftd_net_encoding>)
   foreach(top core store)

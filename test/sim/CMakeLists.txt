@@ -1,10 +1,16 @@
 # The programs that run the simulator (viz/sim) over many seeds, and the simulator's own tests.
 
+# The simulated cluster with its invariant checks, coverage counters and trace.
+file(GLOB sources CONFIGURE_DEPENDS checked/*.cpp)
+graftd_unity(sources graftd_sim_checked)
+add_library(graftd_sim_checked STATIC ${sources})
+target_link_libraries(graftd_sim_checked PRIVATE graftd_settings PUBLIC graftd_viz_sim)
+
 # The search for bugs: random plans, faults, workloads and the checks of their histories.
 file(GLOB sources CONFIGURE_DEPENDS search/*.cpp)
 graftd_unity(sources graftd_sim_search)
 add_library(graftd_sim_search STATIC ${sources})
-target_link_libraries(graftd_sim_search PRIVATE graftd_settings PUBLIC graftd_viz_sim graftd_viz_check)
+target_link_libraries(graftd_sim_search PRIVATE graftd_settings PUBLIC graftd_sim_checked graftd_viz_check)
 
 # The real SQLite store on a simulated disk. This library precedes graftd_store when linking, because
 # it replaces the function that exits the process after a failed write.
@@ -41,7 +47,7 @@ if(GRAFTD_TCMALLOC AND NOT GRAFTD_SANITIZE)
   target_link_libraries(graftd_sim PRIVATE ${GRAFTD_TCMALLOC})
 endif()
 
-foreach(target graftd_sim_search graftd_sim_storage graftd_sim_timeline)
+foreach(target graftd_sim_checked graftd_sim_search graftd_sim_storage graftd_sim_timeline)
   graftd_precompile(${target} json)
 endforeach()
 foreach(target graftd_timeline_sim graftd_sim)

@@ -1,4 +1,4 @@
-#include "viz/sim/cluster.hpp"
+#include "test/sim/checked/checked_cluster.hpp"
 
 #include <doctest/doctest.h>
 
@@ -19,7 +19,7 @@ std::uint64_t elections_won(Duration write_latency, Duration heartbeat) {
   plan.latencies.write_min = plan.latencies.write_max = plan.latencies.snapshot_write_max =
       write_latency;
   plan.network.delay_min = plan.network.delay_max = Duration(200);
-  Cluster cluster(plan);
+  CheckedCluster cluster(plan);
   cluster.crash_handler = [](std::size_t) {};
   cluster.boot();
   cluster.scheduler.run_until(std::chrono::minutes(1));
@@ -88,7 +88,7 @@ struct SlowedCluster {
     return highest.value;
   }
 
-  Cluster cluster;
+  CheckedCluster cluster;
 };
 
 // Calls `check` with a new cluster for each combination of cluster size (3 or 5), nonempty subset

@@ -27,7 +27,7 @@ Plan make_plan(std::uint64_t seed) {
 
 class UnequalLinks {
  public:
-  explicit UnequalLinks(Cluster& cluster) : cluster_(cluster) {
+  explicit UnequalLinks(CheckedCluster& cluster) : cluster_(cluster) {
     cluster.crash_handler = [](std::size_t) {};
     cluster.boot();
     wait(5s);
@@ -164,7 +164,7 @@ class UnequalLinks {
     }
   }
 
-  Cluster& cluster_;
+  CheckedCluster& cluster_;
   std::size_t leader_ = 0;
   std::vector<std::size_t> followers_;  // The nearest one first.
   std::uint64_t data_bytes_ = 0;
@@ -174,7 +174,7 @@ class UnequalLinks {
 
 RunResult simulate_unequal_links(std::uint64_t seed,
                                  const std::function<void(const std::string&)>& print) {
-  Cluster cluster(make_plan(seed));
+  CheckedCluster cluster(make_plan(seed));
   cluster.set_trace_printer(print);
   RunResult result;
   try {

@@ -1,4 +1,5 @@
 #include "store/log/files.hpp"
+#include "test/sim/checked/describe.hpp"
 #include "test/store/failing_disk.hpp"
 #include "test/store/script.hpp"
 

@@ -3,7 +3,6 @@
 #include "core/kv/command.hpp"
 #include "core/replica/base/effects.hpp"
 #include "core/replica/replica.hpp"
-#include "test/sim/checked/coverage.hpp"
 
 #include <cstdint>
 #include <deque>
@@ -241,9 +240,6 @@ class Storage {
   // Opens the storage for a node start, creating it on the first call, and records a new
   // incarnation (start number). Returns that number and the recovered data.
   virtual OpenResult open(const ClusterId& cluster) = 0;
-  // Corrupts the stored files and tries to open them. Returns the recovered state, or nullopt if
-  // the storage refused to open. The storage must not be used afterward.
-  virtual std::optional<replica::RecoveredState> open_corrupted(const ClusterId& cluster) = 0;
   // Makes one synchronous attempt to persist a log write. Requires: the storage is open.
   virtual WriteResult write(const raft::LogWrite& write) = 0;
   // Makes one synchronous attempt to persist the changes since the previous snapshot, or a chunk of
@@ -257,24 +253,5 @@ class Storage {
   // Stops injecting I/O errors and power cuts into later writes.
   virtual void stop_faults() = 0;
 };
-
-// Describes a new data directory, on which no node has started yet, for a StorageFactory to create.
-struct StorageSpec {
-  NodeId node;
-  StorageId storage_id;
-  Incarnation last_incarnation;           // New incarnations continue after this one.
-  replica::RecoveredState initial_state;  // The initial content.
-  std::uint64_t seed = 0;                 // Seeds the storage's fault injection.
-  Coverage* coverage = nullptr;           // Receives the storage's counters. Not owned.
-};
-
-// Creates the Storage for one data directory. The factory is called again whenever a node gets a
-// new disk.
-using StorageFactory = std::function<std::unique_ptr<Storage>(StorageSpec spec)>;
-
-// Returns a short description of the first difference between two recovered states, or an empty
-// string if they are equal.
-std::string describe_difference(const replica::RecoveredState& actual,
-                                const replica::RecoveredState& expected);
 
 }  // namespace graftd::sim

@@ -17,7 +17,7 @@ namespace graftd::sim {
 
 // The wall-clock time, since the Unix epoch, that corresponds to simulated time 0 by default. It is
 // an arbitrary constant, so that timestamps are reproducible. It equals the default of
-// Plan::wall_start.
+// ClusterPlan::wall_start.
 inline constexpr Duration default_wall_start = std::chrono::hours(480'000);
 
 // One event in the JSON format that vizor (the web UI) reads, with the metadata needed to order it.

@@ -3,7 +3,9 @@
 #include "viz/sim/violation.hpp"
 
 #include <algorithm>
+#include <charconv>
 #include <string>
+#include <system_error>
 #include <utility>
 
 namespace graftd::sim {
@@ -86,12 +88,6 @@ void Node::crash(std::string_view reason) {
   }
   process_->crashed = true;
   if (storage_ != nullptr) {
-    if (!in_doubt_.log) {
-      in_doubt_.log = process_->pending_log_write;
-    }
-    if (!in_doubt_.snapshot) {
-      in_doubt_.snapshot = process_->pending_snapshot_write;
-    }
     storage_->crash(
         process_->pending_log_write ? &*process_->pending_log_write : nullptr,
         process_->pending_snapshot_write ? &*process_->pending_snapshot_write : nullptr);
@@ -165,9 +161,9 @@ replica::Callbacks Node::make_callbacks() {
             }
           },
       .emit =
-          [this](std::vector<event::Event> events) {
+          [this](const std::vector<event::Event>& events) {
             if (!process_->crashed) {
-              observer_.on_events(*this, std::move(events));
+              observer_.on_events(*this, events);
             }
           },
       .schedule_flush = [this] { schedule_flush(); },
@@ -274,6 +270,18 @@ void Node::on_timer(std::uint64_t generation, Duration due) {
     return id_.text;
   });
   run_guarded([&] { process_->loop->tick(); });
+}
+
+std::size_t node_index_of(const NodeId& id) {
+  std::size_t node_index = 0;
+  const char* end = id.text.data() + id.text.size();
+  const char* digits =
+      std::find_if(id.text.data(), end, [](char c) { return c >= '0' && c <= '9'; });
+  const auto [parsed_end, error] = std::from_chars(digits, end, node_index);
+  require(error == std::errc{} && parsed_end == end, "a node ID ends with the node's index", [&] {
+    return id.text;
+  });
+  return node_index;
 }
 
 }  // namespace graftd::sim

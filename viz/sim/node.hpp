@@ -3,6 +3,7 @@
 #include "core/replica/replica.hpp"
 #include "core/replica/replica_loop.hpp"
 #include "viz/sim/disk.hpp"
+#include "viz/sim/observer.hpp"
 #include "viz/sim/random.hpp"
 #include "viz/sim/schedule.hpp"
 
@@ -46,37 +47,6 @@ std::string_view name_of(CrashPoint point);
 // The reason to pass to Node::crash() when a node exits after a clean shutdown.
 inline constexpr std::string_view clean_shutdown_reason = "clean shutdown";
 
-class Node;
-
-// Receives everything that a Node outputs or persists. The node calls these methods synchronously,
-// and they may throw InvariantViolation.
-class NodeObserver {
- public:
-  NodeObserver() = default;
-  NodeObserver(const NodeObserver&) = delete;
-  NodeObserver& operator=(const NodeObserver&) = delete;
-  virtual ~NodeObserver() = default;
-  // Called when `node` sends a Raft message to a peer.
-  virtual void on_send(Node& node, const raft::Message& message) = 0;
-  // Called when `node` responds to a client request.
-  virtual void on_response(Node& node, replica::ClientResponse response) = 0;
-  // Called when `node` emits a batch of events.
-  virtual void on_events(Node& node, std::vector<event::Event> events) = 0;
-  // Called when a log write has become durable, after it was applied to Node::disk().
-  virtual void on_log_written(Node& node, const raft::LogWrite& write) = 0;
-  // Called when a snapshot write has become durable, after it was applied to Node::disk().
-  virtual void on_snapshot_written(Node& node, const kv::SnapshotWrite& write) = 0;
-  // Called when `node` has crashed or shut down. `reason` is the argument of Node::crash().
-  virtual void on_crash(Node& node, std::string_view reason) = 0;
-  // Called during recovery if a write that was in flight at the last crash turns out to be durable.
-  virtual void on_unreported_write(Node& node) = 0;
-  // Called each time a log write finds the disk full. The node retries the write later.
-  virtual void on_no_space(Node& node) = 0;
-
-  // Called when a load that had to wait for the disk has ended.
-  virtual void on_loaded(Node& /*node*/, const replica::ValuesLoaded& /*loaded*/) {}
-};
-
 // The ranges from which a node draws its disk and batching delays, in simulated time.
 struct Latencies {
   Duration write_min{};  // Lower bound for log and snapshot writes.
@@ -95,13 +65,8 @@ class Node {
   Node(NodeId id, Disk disk, Clock clock, Scheduler& scheduler, Rng& rng, NodeObserver& observer);
 
   // Reads the state for the next start() from the disk and records a new incarnation (start
-  // number). If the node has a Storage, throws InvariantViolation if the result differs from the
-  // Disk model. Must be called before every start().
+  // number). Must be called before every start().
   void recover(const ClusterId& cluster);
-  // Corrupts the node's files and tries to recover from them. Throws InvariantViolation if recovery
-  // succeeds with wrong or incomplete data. Does nothing if the node has no Storage (see
-  // replace_disk()). Requires: the node is down, and its disk is replaced before it starts again.
-  void recover_corrupted_disk(const ClusterId& cluster);
   // Starts a new replica with the state that recover() has read. Requires: the node is down.
   void start(const ClusterId& cluster, replica::Options options);
   // Ends the process at once, discards all volatile state, and passes `reason` to the observer.
@@ -123,10 +88,13 @@ class Node {
   // nothing if the node is not paused.
   void resume();
 
-  // Replaces the node's disk. If `storage` is not null, the node writes to it, and `disk` models
-  // what it must contain. Requires: the node is down.
-  void replace_disk(Disk disk, std::unique_ptr<Storage> storage);
-  // Stops injecting I/O errors into reads and into the node's Storage (see replace_disk()).
+  // Replaces the model of the node's durable state. Requires: the node is down.
+  void replace_disk(Disk disk) { disk_ = std::move(disk); }
+
+  // Makes the node write to `storage` and recover from it. disk() then models what the storage must
+  // contain. Requires: the node is down, and `storage` is not null.
+  void set_storage(std::unique_ptr<Storage> storage);
+  // Stops injecting I/O errors into reads and into the node's Storage.
   void stop_disk_faults();
   // Sets the free space on the node's disk; with DiskSpace::none, writes wait until there is space
   // again. The replica notices the change after a delay.
@@ -232,14 +200,6 @@ class Node {
     std::optional<Duration> timer;  // Simulated time of the scheduled wake-up, if any.
   };
 
-  // The writes that were in flight at a crash. With real storage, each may or may not be durable.
-  struct InDoubtWrites {
-    std::optional<raft::LogWrite> log;
-    std::optional<kv::SnapshotWrite> snapshot;
-  };
-
-  void resolve_in_doubt_writes(const replica::RecoveredState& recovered);
-  void adopt_disk(Disk disk, bool log_written, bool snapshot_written);
   replica::Callbacks make_callbacks();
   void begin_log_write(raft::LogWrite write);
   void complete_log_write(std::uint64_t generation);
@@ -273,7 +233,6 @@ class Node {
   Disk disk_;
   std::unique_ptr<Storage> storage_;  // Null without real storage.
   replica::RecoveredState recovered_;
-  InDoubtWrites in_doubt_;
   DiskSpace space_ = DiskSpace::enough;
   Clock clock_;
   bool records_step_times_ = false;
@@ -299,5 +258,12 @@ void Node::run_guarded(const Action& action) {
   --call_depth_;
   destroy_if_crashed();
 }
+
+// All nodes of a simulated cluster, by node index.
+using Nodes = std::vector<std::unique_ptr<Node>>;
+
+// Returns the node index, which is the number at the end of a simulated node's ID: 3 for "n3" or
+// "node3". Throws InvariantViolation if the ID does not have that form.
+std::size_t node_index_of(const NodeId& id);
 
 }  // namespace graftd::sim

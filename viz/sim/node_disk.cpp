@@ -3,8 +3,6 @@
 #include "viz/sim/node.hpp"
 #include "viz/sim/violation.hpp"
 
-#include <fmt/core.h>
-
 #include <algorithm>
 #include <string>
 #include <utility>
@@ -22,11 +20,9 @@ constexpr Duration space_check_interval = std::chrono::milliseconds(500);
 
 }  // namespace
 
-void Node::replace_disk(Disk disk, std::unique_ptr<Storage> storage) {
-  disk_ = std::move(disk);
+void Node::set_storage(std::unique_ptr<Storage> storage) {
   storage_ = std::move(storage);
-  in_doubt_ = {};
-  set_space(space_);
+  storage_->set_full(space_ == DiskSpace::none);
 }
 
 void Node::set_space(DiskSpace space) {
@@ -80,7 +76,6 @@ void Node::recover(const ClusterId& cluster) {
     recovered_ = disk_.recover();
   } else {
     Storage::OpenResult opened = storage_->open(cluster);
-    resolve_in_doubt_writes(opened.recovered);
     disk_.record_incarnation(opened.incarnation);
     recovered_ = std::move(opened.recovered);
   }
@@ -90,83 +85,6 @@ void Node::recover(const ClusterId& cluster) {
     empty.state_machine.make_cell = recovered_.snapshot.state_machine.make_cell;
     recovered_.snapshot = std::move(empty);
     recovered_.damage = {integrity::Fault::unreadable, "the state is unreadable"};
-  }
-}
-
-void Node::recover_corrupted_disk(const ClusterId& cluster) {
-  if (storage_ == nullptr) {
-    return;  // The Disk model has no files to corrupt.
-  }
-  std::optional<replica::RecoveredState> recovered = storage_->open_corrupted(cluster);
-  if (!recovered || recovered->damage || recovered->lost_incarnation != Incarnation{}) {
-    return;  // The damage was noticed.
-  }
-  const kv::Snapshot& snapshot = recovered->snapshot;
-  const Index index = snapshot.metadata.position.index;
-  // Recovering an older snapshot is acceptable if the log continues from it. Verify that snapshot,
-  // then substitute the model's so that the rest can be compared.
-  if (index < disk_.snapshot().position.index && index >= recovered->base.index) {
-    require(kv::compute_state_hash(snapshot.state_machine, snapshot.sessions) ==
-                snapshot.metadata.state_hash,
-            "a recovered snapshot matches the state hash in its metadata",
-            [&] { return id_.text; });
-    if (index.value > 0) {
-      observer_.on_snapshot_written(*this, kv::SnapshotDelta{.metadata = snapshot.metadata});
-    }
-    recovered->snapshot = Disk(disk_).recover().snapshot;
-  }
-  resolve_in_doubt_writes(*recovered);
-}
-
-// Checks `recovered` against the Disk model and brings the model up to date. Each of the two
-// in-doubt writes must be either complete or absent, and everything else must equal the completed
-// writes.
-void Node::resolve_in_doubt_writes(const replica::RecoveredState& recovered) {
-  std::string first_mismatch;
-  for (const auto& [log_written, snapshot_written] :
-       {std::pair{false, false}, {true, false}, {false, true}, {true, true}}) {
-    if ((log_written && !in_doubt_.log) || (snapshot_written && !in_doubt_.snapshot)) {
-      continue;
-    }
-    Disk disk = disk_;
-    if (snapshot_written) {
-      disk.apply(*in_doubt_.snapshot);
-    }
-    if (log_written) {
-      disk.apply(*in_doubt_.log);
-    }
-    const std::string mismatch = describe_difference(recovered, disk.recover());
-    if (mismatch.empty()) {
-      return adopt_disk(std::move(disk), log_written, snapshot_written);
-    }
-    first_mismatch = first_mismatch.empty() ? mismatch : first_mismatch;
-    // Peer incarnations are in a separate file that is written first, so they can be durable
-    // without the rest of the log write.
-    if (!log_written && in_doubt_.log && in_doubt_.log->peer_incarnations) {
-      raft::LogWrite incarnations_write;
-      incarnations_write.peer_incarnations = in_doubt_.log->peer_incarnations;
-      disk.apply(incarnations_write);
-      if (describe_difference(recovered, disk.recover()).empty()) {
-        return adopt_disk(std::move(disk), false, snapshot_written);
-      }
-    }
-  }
-  require(false, "a node recovers exactly the writes that were reported as durable (D1, D5)", [&] {
-    return fmt::format("{}: {}", id_.text, first_mismatch);
-  });
-}
-
-void Node::adopt_disk(Disk disk, bool log_written, bool snapshot_written) {
-  disk_ = std::move(disk);
-  const InDoubtWrites in_doubt = std::exchange(in_doubt_, {});
-  if (snapshot_written) {
-    observer_.on_snapshot_written(*this, *in_doubt.snapshot);
-  }
-  if (log_written) {
-    observer_.on_log_written(*this, *in_doubt.log);
-  }
-  if (log_written || snapshot_written) {
-    observer_.on_unreported_write(*this);
   }
 }
 
@@ -220,7 +138,6 @@ void Node::complete_log_write(std::uint64_t generation) {
   }
   const raft::LogWrite write = std::move(*std::exchange(process_->pending_log_write, std::nullopt));
   if (result == WriteResult::failed) {
-    in_doubt_.log = write;
     crash("disk error");
     return;
   }
@@ -312,7 +229,6 @@ void Node::complete_snapshot_write(std::uint64_t generation, Duration backoff) {
   const kv::SnapshotWrite write =
       std::move(*std::exchange(process_->pending_snapshot_write, std::nullopt));
   if (result == WriteResult::failed) {
-    in_doubt_.snapshot = write;
     crash("disk error");
     return;
   }

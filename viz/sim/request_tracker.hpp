@@ -1,6 +1,5 @@
 #pragma once
 
-#include "test/sim/checked/coverage.hpp"
 #include "viz/sim/node.hpp"
 
 #include <cstdint>
@@ -13,15 +12,18 @@ namespace graftd::sim {
 // Receives the response to a client request, or nullopt if the node crashed before it responded.
 using ResponseCallback = std::function<void(const std::optional<kv::Response>& response)>;
 
-// Submits client requests to nodes and routes the responses to their callbacks. Throws
-// InvariantViolation unless every request gets exactly one response by its deadline or its node
-// crashes.
+// Submits client requests to nodes and routes the responses to their callbacks.
 class RequestTracker {
  public:
-  // `scheduler` runs the deadline checks, and `coverage` counts requests and responses. Both must
-  // outlive this object.
-  RequestTracker(Scheduler& scheduler, Coverage& coverage)
-      : scheduler_(scheduler), coverage_(coverage) {}
+  // A request that awaits its response. The deadline is on the clock of `node`.
+  struct PendingRequest {
+    Node* node = nullptr;
+    Instant deadline;
+    ResponseCallback on_response;
+  };
+
+  // `observer` learns of each request, and must outlive this object.
+  explicit RequestTracker(NodeObserver& observer) : observer_(observer) {}
 
   // Submits `request` to `node` with a deadline of `timeout` from now on the node's clock.
   // `on_response` runs exactly once, possibly before this call returns. Requires: the node is
@@ -36,21 +38,11 @@ class RequestTracker {
   // Returns the ID of the latest request. IDs increase.
   std::uint64_t last_request_id() const { return last_request_id_; }
 
+  // Returns the requests that await their responses, by ID.
+  const std::map<std::uint64_t, PendingRequest>& pending() const { return pending_; }
+
  private:
-  // A response may be this much later than the deadline, because a node batches inputs before it
-  // flushes.
-  static constexpr Duration deadline_slack = std::chrono::milliseconds(20);
-
-  struct PendingRequest {
-    Node* node = nullptr;
-    Instant deadline;
-    ResponseCallback on_response;
-  };
-
-  void check_deadline(std::uint64_t id);
-
-  Scheduler& scheduler_;
-  Coverage& coverage_;
+  NodeObserver& observer_;
   std::map<std::uint64_t, PendingRequest> pending_;
   std::uint64_t last_request_id_ = 0;
 };

@@ -27,9 +27,8 @@
 // like those of any other source, so the web UI treats the cluster like a real one. Commands from
 // the web UI act on the simulated cluster instead of on real nodes.
 //
-// Everything runs on vizor's event loop thread. The simulator's checker stays enabled, and an
-// invariant violation ends the command with an error. Nothing is persisted, and all browsers share
-// one cluster and its lesson progress.
+// Everything runs on vizor's event loop thread. Nothing is persisted, and all browsers share one
+// cluster and its lesson progress.
 
 namespace graftd::lessons {
 
@@ -38,8 +37,8 @@ namespace graftd::lessons {
 // thread-safe: use it only on the event loop's thread.
 class LessonServer final : public viz::server::LessonCluster {
  public:
-  // The maximum number of web UI commands that the server accepts in its lifetime. The simulator's
-  // checker keeps every committed entry in memory, so the cluster cannot accept writes forever.
+  // The maximum number of web UI commands that the server accepts in its lifetime. The simulated
+  // disks keep all their data in memory, so the cluster cannot accept writes forever.
   // Later commands get a 409 response that asks the user to restart the program.
   static constexpr std::size_t commands_max = 10'000;
   // The largest key, and the largest value, that a put command accepts.

@@ -20,8 +20,8 @@ constexpr Duration retry_delay = seconds(1);
 
 // The seed is fixed, so that all students in a class see the same run. The timeouts are scaled up
 // along with the message delays, so that the protocol behaves as it does in a real cluster.
-sim::Plan make_lesson_plan(Duration wall_start) {
-  sim::Plan plan;
+sim::ClusterPlan make_lesson_plan(Duration wall_start) {
+  sim::ClusterPlan plan;
   plan.seed = 1;
   plan.node_id_prefix = "node";
   plan.voters = SmallCluster::initial_voters;
@@ -51,8 +51,7 @@ SmallCluster::SmallCluster(Duration wall_start, const sim::EventEmitter::LineCal
     : cluster_(make_lesson_plan(wall_start)),
       event_emitter_(cluster_.scheduler, on_line, wall_start),
       fault_emitter_(cluster_.scheduler, on_line, wall_start) {
-  cluster_.crash_handler = [](std::size_t) {};
-  cluster_.set_event_emitter(event_emitter_, false);
+  cluster_.set_event_emitter(event_emitter_);
   cluster_.set_fault_emitter(fault_emitter_);
   cluster_.boot();
   std::fill_n(started_.begin(), initial_voters, true);

@@ -30,8 +30,8 @@ class SmallCluster {
   // line of JSON.
   SmallCluster(Duration wall_start, const sim::EventEmitter::LineCallback& on_line);
 
-  // Runs the simulation up to the simulated time `time`. Throws sim::InvariantViolation if the
-  // simulator's checker finds a violation.
+  // Runs the simulation up to the simulated time `time`. Throws sim::InvariantViolation if a
+  // node violates the contract of its simulated disk or of its event loop.
   void run_until(Duration time) { cluster_.scheduler.run_until(time); }
 
   // Returns the simulated time since the cluster was created.

@@ -8,23 +8,9 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <charconv>
 #include <string>
-#include <system_error>
 
 namespace graftd::sim {
-
-std::size_t node_index_of(const NodeId& id) {
-  std::size_t node_index = 0;
-  const char* end = id.text.data() + id.text.size();
-  const char* digits =
-      std::find_if(id.text.data(), end, [](char c) { return c >= '0' && c <= '9'; });
-  const auto [parsed_end, error] = std::from_chars(digits, end, node_index);
-  require(error == std::errc{} && parsed_end == end, "a node ID ends with the node's index", [&] {
-    return id.text;
-  });
-  return node_index;
-}
 
 Checker::Checker(const Nodes& nodes, std::size_t servers, Coverage& coverage)
     : nodes_(nodes), coverage_(coverage), views_(servers), last_position_at_start_(servers) {}

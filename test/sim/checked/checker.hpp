@@ -13,13 +13,6 @@
 
 namespace graftd::sim {
 
-// All nodes of a simulated cluster, by node index.
-using Nodes = std::vector<std::unique_ptr<Node>>;
-
-// Returns the node index, which is the number at the end of a simulated node's ID: 3 for "n3" or
-// "node3". Throws InvariantViolation if the ID does not have that form.
-std::size_t node_index_of(const NodeId& id);
-
 // Checks the Raft invariants while a simulation runs. The checker observes the nodes from the
 // outside, through their sent messages, disk writes and events, and throws InvariantViolation at
 // the first violation. The checker also updates the Raft-related coverage counters.

@@ -431,4 +431,38 @@ std::string describe(const kv::Response& response) {
       response);
 }
 
+std::string describe_difference(const replica::RecoveredState& actual,
+                                const replica::RecoveredState& expected) {
+  if (actual.hard_state != expected.hard_state) {
+    return "term or vote";
+  }
+  if (actual.base != expected.base) {
+    return fmt::format("base {}, not {}", actual.base.index.value, expected.base.index.value);
+  }
+  if (actual.entries != expected.entries) {
+    return fmt::format("{} entries that differ from the expected {}",
+                       actual.entries.size(),
+                       expected.entries.size());
+  }
+  if (actual.snapshot.metadata != expected.snapshot.metadata) {
+    return fmt::format("snapshot index {}, not {}",
+                       actual.snapshot.metadata.position.index.value,
+                       expected.snapshot.metadata.position.index.value);
+  }
+  if (actual.snapshot.state_machine.digest() != expected.snapshot.state_machine.digest() ||
+      actual.snapshot.state_machine.size() != expected.snapshot.state_machine.size()) {
+    return "keys";
+  }
+  if (!(actual.snapshot.state_machine.history() == expected.snapshot.state_machine.history())) {
+    return "history";
+  }
+  if (!(actual.snapshot.sessions == expected.snapshot.sessions)) {
+    return "sessions";
+  }
+  if (actual.peer_incarnations != expected.peer_incarnations) {
+    return "peer incarnations";
+  }
+  return "";
+}
+
 }  // namespace graftd::sim

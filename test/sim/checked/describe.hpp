@@ -3,6 +3,7 @@
 #include "core/event/event.hpp"
 #include "core/kv/request.hpp"
 #include "core/raft/message.hpp"
+#include "core/replica/replica.hpp"
 
 #include <string>
 
@@ -28,5 +29,10 @@ std::string describe(const event::Body& body);
 // Returns a one-line summary of an event, prefixed with its node and term, for example "n0 t2
 // leader is n1". Returns an empty string for events that the simulator's printed trace omits.
 std::string describe(const event::Event& event);
+
+// Returns a short description of the first difference between two recovered states, or an empty
+// string if they are equal.
+std::string describe_difference(const replica::RecoveredState& actual,
+                                const replica::RecoveredState& expected);
 
 }  // namespace graftd::sim

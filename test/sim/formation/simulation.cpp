@@ -360,7 +360,7 @@ class Episodes {
       await_exit(leader, "a member whose committed entries were lost exits");
       Directory directory = world_.copy_directory(leader);
       directory.disk.lose_commit_index();
-      leader.node->replace_disk(std::move(directory.disk), nullptr);
+      leader.node->replace_disk(std::move(directory.disk));
     }
   }
 

@@ -101,7 +101,7 @@ void World::install(Machine& machine, Directory directory) {
   machine.etcd = directory.etcd;
   machine.has_etcd_data = false;
   directory.disk.mark_rolled_back(machine.node->disk());
-  machine.node->replace_disk(std::move(directory.disk), nullptr);
+  machine.node->replace_disk(std::move(directory.disk));
 }
 
 // The real store has a snapshot at this entry.
@@ -426,21 +426,20 @@ void World::create_store(Machine& machine, const ClusterId& cluster, StorageId s
   machine.cluster = cluster;
   machine.node->replace_disk(Disk(storage_id != StorageId{} ? storage_id : StorageId{++last_id_},
                                   {},
-                                  machine.node->disk().incarnation()),
-                             nullptr);
+                                  machine.node->disk().incarnation()));
 }
 
 void World::begin_cluster(Machine& machine, const Configuration& members) {
   Disk disk = machine.node->disk();
   replica::RecoveredState content = disk.recover();
   disk.apply(formation::append_first_entries(content, members));
-  machine.node->replace_disk(std::move(disk), nullptr);
+  machine.node->replace_disk(std::move(disk));
 }
 
 void World::delete_store(Machine& machine) {
   history.on_discard(machine);
   machine.cluster = {};
-  machine.node->replace_disk(Disk({}, {}, machine.node->disk().incarnation()), nullptr);
+  machine.node->replace_disk(Disk({}, {}, machine.node->disk().incarnation()));
 }
 
 void World::run_replica(Machine& machine) {

@@ -135,18 +135,6 @@ class World : private NodeObserver {
   void on_send(Node& node, const raft::Message& message) override;
   void on_response(Node& node, replica::ClientResponse response) override;
 
-  void on_events(Node&, std::vector<event::Event>) override {}
-
-  void on_log_written(Node&, const raft::LogWrite&) override {}
-
-  void on_snapshot_written(Node&, const kv::SnapshotWrite&) override {}
-
-  void on_crash(Node&, std::string_view) override {}
-
-  void on_unreported_write(Node&) override {}
-
-  void on_no_space(Node&) override {}
-
   std::function<void(const std::string&)> on_trace_line_;
   const Duration delay_max_;
   std::uint64_t last_id_ = 0;  // For clusters, stores, requests, keys and generations.

@@ -19,7 +19,7 @@ constexpr Duration retry_delay = std::chrono::milliseconds(300);
 
 }  // namespace
 
-Administrator::Administrator(Cluster& cluster)
+Administrator::Administrator(CheckedCluster& cluster)
     : cluster_(cluster), memberships_(cluster.nodes.size(), Membership::outside) {
   const std::size_t initial_voters = cluster.plan.starts_with_one_node ? 1 : cluster.plan.voters;
   std::fill_n(memberships_.begin(), initial_voters, Membership::member);
@@ -372,8 +372,8 @@ void Administrator::finish_shutdown(std::size_t node_index, std::uint64_t genera
   }
   node.step(replica::ExternalEvent{event::NodeStop{.reason = "asked"}});
   stop_emitted_[node_index] = generation;
-  // The node normally exits when it emits NodeStop (see Cluster::on_events()). This timeout ends it
-  // if a stalled disk holds the event back.
+  // The node normally exits when it emits NodeStop (see CheckedCluster::on_events()). This timeout
+  // ends it if a stalled disk holds the event back.
   cluster_.scheduler.after(drain_time, [&node, generation] {
     if (node.generation() == generation) {
       node.crash(clean_shutdown_reason);

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "viz/sim/cluster.hpp"
+#include "test/sim/checked/checked_cluster.hpp"
 
 #include <cstdint>
 #include <deque>
@@ -21,7 +21,7 @@ namespace graftd::sim {
 class Administrator {
  public:
   // `cluster` must outlive this object.
-  explicit Administrator(Cluster& cluster);
+  explicit Administrator(CheckedCluster& cluster);
 
   // If Plan::starts_with_one_node is set, starts the other initial voters and joins them to the
   // cluster. Otherwise does nothing.
@@ -105,7 +105,7 @@ class Administrator {
   void replace_disk(std::size_t node_index);
   void finish_shutdown(std::size_t node_index, std::uint64_t generation);
 
-  Cluster& cluster_;
+  CheckedCluster& cluster_;
   std::vector<Membership> memberships_;
   std::uint64_t last_member_id_ = 0;
   Duration last_removal_{-std::chrono::hours(1)};

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/kv/auth_record.hpp"
-#include "viz/sim/cluster.hpp"
+#include "test/sim/checked/checked_cluster.hpp"
 
 #include <cstdint>
 #include <vector>
@@ -14,7 +14,7 @@ namespace graftd::sim {
 class AuthClients {
  public:
   // `cluster` must outlive this object.
-  explicit AuthClients(Cluster& cluster) : cluster_(cluster) {}
+  explicit AuthClients(CheckedCluster& cluster) : cluster_(cluster) {}
 
   // Starts ClientPlan::auth_clients clients, which send requests until Plan::duration has passed.
   void start();
@@ -30,7 +30,7 @@ class AuthClients {
   void submit(kv::Request request, ResponseCallback on_response);
   void observe(kv::AuthRecord record);
 
-  Cluster& cluster_;
+  CheckedCluster& cluster_;
   std::vector<kv::AuthRecord> observed_;  // The records that were read or acknowledged.
   std::vector<kv::AuthRecord> rejected_;
   Revision latest_;  // The highest revision in observed_.

@@ -2,10 +2,10 @@
 
 #include "test/sim/checked/checker.hpp"
 #include "test/sim/checked/coverage.hpp"
+#include "test/sim/checked/plan.hpp"
 #include "test/sim/search/history.hpp"
 #include "viz/sim/event_lines.hpp"
 #include "viz/sim/node.hpp"
-#include "viz/sim/plan.hpp"
 #include "viz/sim/request_tracker.hpp"
 
 #include <cstdint>

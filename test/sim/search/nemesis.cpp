@@ -14,7 +14,7 @@ namespace graftd::sim {
 
 using std::chrono::milliseconds;
 
-Nemesis::Nemesis(Cluster& cluster, Administrator& administrator)
+Nemesis::Nemesis(CheckedCluster& cluster, Administrator& administrator)
     : cluster_(cluster), administrator_(administrator) {
   cluster.crash_handler = [this](std::size_t node_index) { restart_later(node_index); };
 }

@@ -1,7 +1,7 @@
 #pragma once
 
+#include "test/sim/checked/checked_cluster.hpp"
 #include "test/sim/search/administrator.hpp"
-#include "viz/sim/cluster.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -24,7 +24,7 @@ namespace graftd::sim {
 class Nemesis {
  public:
   // Installs itself as the cluster's crash_handler. Both arguments must outlive this object.
-  Nemesis(Cluster& cluster, Administrator& administrator);
+  Nemesis(CheckedCluster& cluster, Administrator& administrator);
 
   // Schedules the first fault. Requires: at least one of the plan's fault weights is nonzero.
   void start();
@@ -73,7 +73,7 @@ class Nemesis {
   void storm();
   void restart_later(std::size_t node_index);
 
-  Cluster& cluster_;
+  CheckedCluster& cluster_;
   Administrator& administrator_;
   std::map<std::uint64_t, std::function<void()>> undo_;
   std::uint64_t last_undo_id_ = 0;

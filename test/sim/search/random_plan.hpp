@@ -1,6 +1,6 @@
 #pragma once
 
-#include "viz/sim/plan.hpp"
+#include "test/sim/checked/plan.hpp"
 
 #include <cstdint>
 

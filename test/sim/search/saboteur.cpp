@@ -42,7 +42,7 @@ bool is_unreadable(const kv::Value* value) {
 
 }  // namespace
 
-Saboteur::Saboteur(Cluster& cluster)
+Saboteur::Saboteur(CheckedCluster& cluster)
     : cluster_(cluster), rng_(cluster.plan.seed * 0x2545f4914f6cdd1dU + 43) {
   cluster.event_handler = std::bind_front(&Saboteur::on_event, this);
   cluster.message_filter = std::bind_front(&Saboteur::filter_message, this);

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "viz/sim/cluster.hpp"
+#include "test/sim/checked/checked_cluster.hpp"
 
 namespace graftd::sim {
 
@@ -12,7 +12,7 @@ namespace graftd::sim {
 class Saboteur {
  public:
   // Installs the filters of `cluster`, which must outlive this object.
-  explicit Saboteur(Cluster& cluster);
+  explicit Saboteur(CheckedCluster& cluster);
 
   void start(bool causes_damage);
 
@@ -34,7 +34,7 @@ class Saboteur {
   bool filter_message(Node& node, const raft::Message& message);
   void filter_response(Node& node, replica::ClientResponse& response);
 
-  Cluster& cluster_;
+  CheckedCluster& cluster_;
   Rng rng_;
   bool causes_damage_ = false;
   Node* victim_ = nullptr;

@@ -1,11 +1,11 @@
 #include "test/sim/search/simulation.hpp"
 
+#include "test/sim/checked/checked_cluster.hpp"
 #include "test/sim/search/auth_clients.hpp"
 #include "test/sim/search/clients.hpp"
 #include "test/sim/search/nemesis.hpp"
 #include "test/sim/search/saboteur.hpp"
 #include "test/sim/search/stream_checker.hpp"
-#include "viz/sim/cluster.hpp"
 #include "viz/sim/violation.hpp"
 
 #include <fmt/core.h>
@@ -33,7 +33,7 @@ void check_coverage(const Plan& plan, const Coverage& coverage) {
   at_least(Counter::messages, plan.voters > 1 ? 10 : 0);
 }
 
-void check_final_state(const Cluster& cluster,
+void check_final_state(const CheckedCluster& cluster,
                        const Clients& clients,
                        const AuthClients& auth_clients,
                        const LivenessCheck& liveness) {
@@ -74,7 +74,7 @@ void collect_stream_results(StreamChecker& stream, bool stream_checker_only, Run
 }  // namespace
 
 RunResult run(const Plan& plan, const RunOptions& options) {
-  Cluster cluster(
+  CheckedCluster cluster(
       plan,
       options.make_storage_factory ? options.make_storage_factory(plan.seed) : StorageFactory{});
   cluster.set_trace_printer(options.on_trace_line);
@@ -99,7 +99,8 @@ RunResult run(const Plan& plan, const RunOptions& options) {
     }
   });
   if (options.on_event_line || options.use_stream_checker) {
-    cluster.set_event_emitter(event_emitter, options.stream_checker_only);
+    cluster.set_event_emitter(event_emitter);
+    cluster.stream_checker_only = options.stream_checker_only;
     clients.set_emitter(event_emitter);
   }
   FaultEmitter fault_emitter(cluster.scheduler, options.on_event_line);
@@ -165,7 +166,9 @@ constexpr int election_times_max = 10;
 
 }  // namespace
 
-LivenessCheck::LivenessCheck(Cluster& cluster, Administrator& administrator, Clients& clients)
+LivenessCheck::LivenessCheck(CheckedCluster& cluster,
+                             Administrator& administrator,
+                             Clients& clients)
     : cluster_(cluster), administrator_(administrator), clients_(clients) {}
 
 void LivenessCheck::run() {

@@ -1,12 +1,12 @@
 #pragma once
 
+#include "test/sim/checked/checked_cluster.hpp"
+#include "test/sim/checked/checked_storage.hpp"
 #include "test/sim/checked/coverage.hpp"
 #include "test/sim/search/administrator.hpp"
 #include "test/sim/search/clients.hpp"
 #include "test/sim/search/event_faults.hpp"
 #include "test/sim/search/random_plan.hpp"
-#include "viz/sim/cluster.hpp"
-#include "viz/sim/disk.hpp"
 #include "viz/sim/event_lines.hpp"
 
 #include <cstdint>
@@ -80,7 +80,7 @@ std::string describe(const Plan& plan);
 class LivenessCheck {
  public:
   // The arguments must outlive this object. Call Nemesis::stop() and Clients::stop() before run().
-  LivenessCheck(Cluster& cluster, Administrator& administrator, Clients& clients);
+  LivenessCheck(CheckedCluster& cluster, Administrator& administrator, Clients& clients);
 
   // Advances simulated time until a leader exists, a new write is committed, all joins are
   // complete, and every member has applied the leader's whole log. Throws InvariantViolation if
@@ -102,7 +102,7 @@ class LivenessCheck {
   // Returns a number that changes whenever an entry is committed or a node's stored log grows.
   std::uint64_t progress() const;
 
-  Cluster& cluster_;
+  CheckedCluster& cluster_;
   Administrator& administrator_;
   Clients& clients_;
   std::optional<std::size_t> leader_;

@@ -49,7 +49,7 @@ struct DiskFaultRates {
 };
 
 // The production log store and state store of one simulated server, on a MemoryDisk.
-class RealStorage final : public Storage {
+class RealStorage final : public CorruptibleStorage {
  public:
   RealStorage(StorageSpec site, const DiskFaultRates& rates)
       : site_(std::move(site)),
@@ -267,7 +267,7 @@ StorageFactory real_storage(std::uint64_t seed) {
   const DiskFaultRates rates{
       .failure_calls = rng.chance(500'000) ? rng.skewed(3000, 300'000) : 0,
       .power_cut_calls = rng.chance(500'000) ? rng.skewed(1000, 100'000) : 0};
-  return [rates](StorageSpec site) -> std::unique_ptr<Storage> {
+  return [rates](StorageSpec site) -> std::unique_ptr<CorruptibleStorage> {
     return std::make_unique<RealStorage>(std::move(site), rates);
   };
 }

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "viz/sim/disk.hpp"
+#include "test/sim/checked/checked_storage.hpp"
 
 // Runs graftd's real SQLite stores (store/) inside the simulator (graftd_sim --storage real).
 //

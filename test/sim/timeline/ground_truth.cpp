@@ -12,7 +12,7 @@ constexpr Duration sample_interval = std::chrono::milliseconds(5);
 
 }  // namespace
 
-GroundTruth::GroundTruth(Cluster& cluster, const Administrator& administrator)
+GroundTruth::GroundTruth(CheckedCluster& cluster, const Administrator& administrator)
     : cluster_(cluster),
       administrator_(administrator),
       last_generations_(cluster.nodes.size()),

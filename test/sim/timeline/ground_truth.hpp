@@ -1,8 +1,8 @@
 #pragma once
 
+#include "test/sim/checked/checked_cluster.hpp"
 #include "test/sim/search/administrator.hpp"
 #include "test/sim/timeline/leader_faults.hpp"
-#include "viz/sim/cluster.hpp"
 
 #include <array>
 #include <cstdint>
@@ -19,7 +19,7 @@ namespace graftd::sim {
 class GroundTruth {
  public:
   // Both arguments must outlive this object.
-  GroundTruth(Cluster& cluster, const Administrator& administrator);
+  GroundTruth(CheckedCluster& cluster, const Administrator& administrator);
 
   // Takes the first sample and schedules the following ones. The cluster's scheduler must not run
   // after this object is destroyed.
@@ -51,7 +51,7 @@ class GroundTruth {
   // Extends the last interval to the current time, or begins a new one if a sample was skipped.
   void extend(std::vector<Interval>& intervals) const;
 
-  Cluster& cluster_;
+  CheckedCluster& cluster_;
   const Administrator& administrator_;
   std::vector<std::size_t> voters_;  // As of the latest sample.
   // Each server's Node::generation() when last sampled.

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "viz/sim/cluster.hpp"
+#include "test/sim/checked/checked_cluster.hpp"
 
 #include <optional>
 #include <vector>
@@ -16,7 +16,7 @@ namespace graftd::sim {
 class LinkMonitor {
  public:
   // `cluster` must outlive this object.
-  explicit LinkMonitor(Cluster& cluster)
+  explicit LinkMonitor(CheckedCluster& cluster)
       : cluster_(cluster), links_(cluster.nodes.size() * cluster.nodes.size()) {}
 
   // Polls all connections now and then every 10 ms of simulated time. The cluster's scheduler must
@@ -38,7 +38,7 @@ class LinkMonitor {
   void dial(Node& local, Node& peer, Link& link);
   static void report_unreachable(Node& local, const Node& peer, const char* error, Link& link);
 
-  Cluster& cluster_;
+  CheckedCluster& cluster_;
   std::vector<Link> links_;  // Indexed by local * number of servers + peer.
 };
 

@@ -94,7 +94,7 @@ bool EventCollector::lost_connection_to(const std::string& server,
   });
 }
 
-void emit_stats(Cluster& cluster) {
+void emit_stats(CheckedCluster& cluster) {
   for (const std::unique_ptr<Node>& node : cluster.nodes) {
     if (node->running() && !node->paused()) {
       node->step(replica::ExternalEvent{event::NodeStat{}});
@@ -178,7 +178,7 @@ void attribute_faults(Leadership& leadership,
 // Returns the leaderships that any event reported, oldest first. Skips a leader that was elected
 // after a later term already had one, because no server follows that leader.
 std::vector<Leadership> collect_leaderships(const TimelinePlan& plan,
-                                            const Cluster& cluster,
+                                            const CheckedCluster& cluster,
                                             const GroundTruth& truth,
                                             const EventCollector& collector) {
   std::vector<std::pair<Duration, std::uint64_t>> elections;
@@ -207,7 +207,7 @@ std::vector<Leadership> collect_leaderships(const TimelinePlan& plan,
 }  // namespace
 
 TimelineRun run_timeline(const TimelinePlan& plan, const TimelineRunOptions& run_options) {
-  Cluster cluster(plan.plan);
+  CheckedCluster cluster(plan.plan);
   cluster.set_trace_printer(run_options.on_trace_line);
   Administrator administrator(cluster);
   Nemesis nemesis(cluster, administrator);
@@ -225,7 +225,7 @@ TimelineRun run_timeline(const TimelinePlan& plan, const TimelineRunOptions& run
   FaultEmitter faults(cluster.scheduler, [&](const EventLine& line) {
     cluster.scheduler.at(line.time, [&collector, line] { collector.add_line(line); });
   });
-  cluster.set_event_emitter(lines, false);
+  cluster.set_event_emitter(lines);
   clients.set_emitter(lines);
   if (plan.emits_fault_events) {
     cluster.set_fault_emitter(faults);

@@ -1,8 +1,8 @@
 #pragma once
 
+#include "test/sim/checked/plan.hpp"
 #include "test/sim/timeline/verifier.hpp"
 #include "viz/sim/event_lines.hpp"
-#include "viz/sim/plan.hpp"
 #include "viz/timeline/timeline.hpp"
 
 #include <functional>

@@ -39,7 +39,7 @@ class ObservedCluster {
       }
       member.unsent += text + "\n";
     });
-    cluster_.set_event_emitter(emitter, false);
+    cluster_.set_event_emitter(emitter);
     cluster_.boot();
     links.start();
     nemesis.start();
@@ -226,7 +226,7 @@ class ObservedCluster {
     }
   }
 
-  Cluster cluster_;
+  CheckedCluster cluster_;
   Rng rng_;
   const std::vector<Duration> skews_ = {
       {}, seconds(12), seconds(-12), seconds(3600), seconds(-3600)};
