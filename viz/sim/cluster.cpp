@@ -128,9 +128,11 @@ void Cluster::handshake(std::size_t a, std::size_t b) {
   }
   const std::pair generations(nodes[std::min(a, b)]->generation(),
                               nodes[std::max(a, b)]->generation());
-  if (std::exchange(handshakes_[{std::min(a, b), std::max(a, b)}], generations) == generations) {
+  auto& last_generations = handshakes_[{std::min(a, b), std::max(a, b)}];
+  if (last_generations == generations) {
     return;
   }
+  last_generations = generations;
   const auto peer_info = [](const Node& node) {
     return PeerInfo{node.id(), node.disk(), node.replica()};
   };

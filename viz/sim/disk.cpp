@@ -231,7 +231,8 @@ void Disk::save(const kv::SnapshotDelta& delta) {
     content_.update_record(name, bytes);
   }
   snapshot_ = delta.metadata;
-  if (++saves_ % saves_between_checks == 0) {
+  ++saves_;
+  if (saves_ % saves_between_checks == 0) {
     require(verify_state_hash(), "the saved snapshot deltas match the state hash", detail);
   }
 }
@@ -291,10 +292,15 @@ bool Disk::verify_state_hash() {
 }
 
 void Disk::save(const kv::SnapshotChunk& chunk) {
-  chunks_in_transfer_ = chunk.first ? 1 : chunks_in_transfer_ + 1;
-  most_chunks_ = chunk.metadata ? 0 : std::max(most_chunks_, chunks_in_transfer_);
   if (chunk.first) {
     incoming_ = Content{};
+    chunks_in_transfer_ = 0;
+  }
+  ++chunks_in_transfer_;
+  if (chunk.metadata) {
+    most_chunks_ = 0;
+  } else {
+    most_chunks_ = std::max(most_chunks_, chunks_in_transfer_);
   }
   require(incoming_.has_value(), "a snapshot transfer begins with its first chunk", [] {
     return std::string();
@@ -314,7 +320,8 @@ void Disk::save(const kv::SnapshotChunk& chunk) {
     require(chunk.metadata->position.index >= snapshot_.position.index,
             "the stored snapshot index never decreases (S3)",
             detail);
-    content_ = std::move(*std::exchange(incoming_, std::nullopt));
+    content_ = std::move(*incoming_);
+    incoming_.reset();
     content_.compact(chunk.metadata->revisions.compacted);
     snapshot_ = *chunk.metadata;
     require(verify_state_hash(), "the received snapshot chunks match the state hash", detail);

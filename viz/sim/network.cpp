@@ -29,7 +29,8 @@ void Network::stop_faults() {
 
 void Network::shape_links(std::size_t node, LinkShape shape) {
   for (std::size_t peer = 0; peer < servers_; ++peer) {
-    link_between(node, peer).shape = link_between(peer, node).shape = shape;
+    link_between(node, peer).shape = shape;
+    link_between(peer, node).shape = shape;
   }
 }
 

@@ -88,9 +88,11 @@ void Node::crash(std::string_view reason) {
   }
   process_->crashed = true;
   if (storage_ != nullptr) {
-    storage_->crash(
-        process_->pending_log_write ? &*process_->pending_log_write : nullptr,
-        process_->pending_snapshot_write ? &*process_->pending_snapshot_write : nullptr);
+    const raft::LogWrite* log_write =
+        process_->pending_log_write ? &*process_->pending_log_write : nullptr;
+    const kv::SnapshotWrite* snapshot_write =
+        process_->pending_snapshot_write ? &*process_->pending_snapshot_write : nullptr;
+    storage_->crash(log_write, snapshot_write);
   }
   armed_crash_.reset();
   paused_ = false;
@@ -119,17 +121,21 @@ void Node::resume() {
   }
   paused_ = false;
   resumed_at_ = scheduler_.now();
-  if (std::exchange(process_->write_done_while_paused, false)) {
+  if (process_->write_done_while_paused) {
+    process_->write_done_while_paused = false;
     report_log_write();
   }
-  if (running() && std::exchange(process_->snapshot_done_while_paused, false)) {
+  if (running() && process_->snapshot_done_while_paused) {
+    process_->snapshot_done_while_paused = false;
     step(replica::SnapshotWritten{Duration(1), 0});
   }
-  for (std::deque<replica::Input> backlog = std::exchange(backlog_, {}); !backlog.empty();
-       backlog.pop_front()) {
+  std::deque<replica::Input> backlog = std::exchange(backlog_, {});
+  while (!backlog.empty()) {
     step(std::move(backlog.front()));
+    backlog.pop_front();
   }
-  if (running() && std::exchange(process_->timer_due_while_paused, false)) {
+  if (running() && process_->timer_due_while_paused) {
+    process_->timer_due_while_paused = false;
     run_guarded([&] { process_->loop->tick(); });
   }
 }
@@ -264,7 +270,11 @@ void Node::on_timer(std::uint64_t generation, Duration due) {
     process_->timer_due_while_paused = true;
     return;
   }
-  same_time_ticks_ = scheduler_.now() == last_tick_ ? same_time_ticks_ + 1 : 0;
+  if (scheduler_.now() == last_tick_) {
+    ++same_time_ticks_;
+  } else {
+    same_time_ticks_ = 0;
+  }
   last_tick_ = scheduler_.now();
   require(same_time_ticks_ < same_time_ticks_max, "a tick advances the replica's deadline", [&] {
     return id_.text;

@@ -26,7 +26,8 @@ void Node::set_storage(std::unique_ptr<Storage> storage) {
 }
 
 void Node::set_space(DiskSpace space) {
-  const bool changed = std::exchange(space_, space) != space;
+  const bool changed = space_ != space;
+  space_ = space;
   if (storage_ != nullptr) {
     storage_->set_full(space == DiskSpace::none);
   }
@@ -136,7 +137,8 @@ void Node::complete_log_write(std::uint64_t generation) {
     report_space(DiskSpace::none);
     return;
   }
-  const raft::LogWrite write = std::move(*std::exchange(process_->pending_log_write, std::nullopt));
+  const raft::LogWrite write = std::move(*process_->pending_log_write);
+  process_->pending_log_write.reset();
   if (result == WriteResult::failed) {
     crash("disk error");
     return;
@@ -226,8 +228,8 @@ void Node::complete_snapshot_write(std::uint64_t generation, Duration backoff) {
     });
     return;
   }
-  const kv::SnapshotWrite write =
-      std::move(*std::exchange(process_->pending_snapshot_write, std::nullopt));
+  const kv::SnapshotWrite write = std::move(*process_->pending_snapshot_write);
+  process_->pending_snapshot_write.reset();
   if (result == WriteResult::failed) {
     crash("disk error");
     return;
@@ -236,8 +238,9 @@ void Node::complete_snapshot_write(std::uint64_t generation, Duration backoff) {
   if (storage_ == nullptr) {
     evict_values(write);
   }
-  if (const auto* chunk = std::get_if<kv::SnapshotChunk>(&write)) {
-    is_state_unreadable = is_state_unreadable && !chunk->metadata;
+  const auto* chunk = std::get_if<kv::SnapshotChunk>(&write);
+  if (chunk != nullptr && chunk->metadata) {
+    is_state_unreadable = false;
   }
   observer_.on_snapshot_written(*this, write);
   if (armed_crash_ == CrashPoint::snapshot_unreported) {

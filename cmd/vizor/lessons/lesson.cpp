@@ -93,10 +93,15 @@ void add_member(LessonContext& context) { context.new_node = context.cluster.add
 // with an old storage ID, from before the node was wiped, does not count.
 const Member* find_new_member(const LessonContext& context) {
   const std::optional<std::size_t> leader = context.cluster.leader();
+  if (!leader) {
+    return nullptr;
+  }
   const sim::Node& new_node = context.cluster.node(context.new_node);
-  const Member* member =
-      leader ? context.cluster.node(*leader).configuration().find(new_node.id()) : nullptr;
-  return member != nullptr && member->storage_id == new_node.disk().storage_id() ? member : nullptr;
+  const Member* member = context.cluster.node(*leader).configuration().find(new_node.id());
+  if (member == nullptr || member->storage_id != new_node.disk().storage_id()) {
+    return nullptr;
+  }
+  return member;
 }
 
 bool new_node_is_member(const LessonContext& context) {

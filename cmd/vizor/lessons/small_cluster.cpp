@@ -176,7 +176,8 @@ void SmallCluster::read(std::size_t node_index,
 std::size_t SmallCluster::add_node() {
   const auto unused = std::find(started_.begin(), started_.end(), false);
   if (unused == started_.end()) {
-    if (!std::exchange(leaving_, true)) {
+    if (!leaving_) {
+      leaving_ = true;
       remove_and_rejoin(node_count - 1);
     }
     return node_count - 1;
