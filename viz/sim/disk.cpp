@@ -231,7 +231,8 @@ void Disk::save(const kv::SnapshotDelta& delta) {
     content_.update_record(name, bytes);
   }
   snapshot_ = delta.metadata;
-  if (++saves_ % saves_between_checks == 0) {
+  ++saves_;
+  if (saves_ % saves_between_checks == 0) {
     require(verify_state_hash(), "the saved snapshot deltas match the state hash", detail);
   }
 }
@@ -291,10 +292,15 @@ bool Disk::verify_state_hash() {
 }
 
 void Disk::save(const kv::SnapshotChunk& chunk) {
-  chunks_in_transfer_ = chunk.first ? 1 : chunks_in_transfer_ + 1;
-  most_chunks_ = chunk.metadata ? 0 : std::max(most_chunks_, chunks_in_transfer_);
   if (chunk.first) {
     incoming_ = Content{};
+    chunks_in_transfer_ = 0;
+  }
+  ++chunks_in_transfer_;
+  if (chunk.metadata) {
+    most_chunks_ = 0;
+  } else {
+    most_chunks_ = std::max(most_chunks_, chunks_in_transfer_);
   }
   require(incoming_.has_value(), "a snapshot transfer begins with its first chunk", [] {
     return std::string();
@@ -314,7 +320,8 @@ void Disk::save(const kv::SnapshotChunk& chunk) {
     require(chunk.metadata->position.index >= snapshot_.position.index,
             "the stored snapshot index never decreases (S3)",
             detail);
-    content_ = std::move(*std::exchange(incoming_, std::nullopt));
+    content_ = std::move(*incoming_);
+    incoming_.reset();
     content_.compact(chunk.metadata->revisions.compacted);
     snapshot_ = *chunk.metadata;
     require(verify_state_hash(), "the received snapshot chunks match the state hash", detail);
@@ -366,40 +373,6 @@ void Disk::save_hard_state(const raft::HardState& hard_state) {
           "a node stores at most one vote per term (V3)",
           detail);
   hard_state_ = hard_state;
-}
-
-std::string describe_difference(const replica::RecoveredState& actual,
-                                const replica::RecoveredState& expected) {
-  if (actual.hard_state != expected.hard_state) {
-    return "term or vote";
-  }
-  if (actual.base != expected.base) {
-    return fmt::format("base {}, not {}", actual.base.index.value, expected.base.index.value);
-  }
-  if (actual.entries != expected.entries) {
-    return fmt::format("{} entries that differ from the expected {}",
-                       actual.entries.size(),
-                       expected.entries.size());
-  }
-  if (actual.snapshot.metadata != expected.snapshot.metadata) {
-    return fmt::format("snapshot index {}, not {}",
-                       actual.snapshot.metadata.position.index.value,
-                       expected.snapshot.metadata.position.index.value);
-  }
-  if (actual.snapshot.state_machine.digest() != expected.snapshot.state_machine.digest() ||
-      actual.snapshot.state_machine.size() != expected.snapshot.state_machine.size()) {
-    return "keys";
-  }
-  if (!(actual.snapshot.state_machine.history() == expected.snapshot.state_machine.history())) {
-    return "history";
-  }
-  if (!(actual.snapshot.sessions == expected.snapshot.sessions)) {
-    return "sessions";
-  }
-  if (actual.peer_incarnations != expected.peer_incarnations) {
-    return "peer incarnations";
-  }
-  return "";
 }
 
 }  // namespace graftd::sim

@@ -1,11 +1,11 @@
 #pragma once
 
+#include "test/sim/checked/checker.hpp"
+#include "test/sim/checked/coverage.hpp"
+#include "test/sim/checked/plan.hpp"
 #include "test/sim/search/history.hpp"
-#include "viz/sim/checker.hpp"
-#include "viz/sim/coverage.hpp"
 #include "viz/sim/event_lines.hpp"
 #include "viz/sim/node.hpp"
-#include "viz/sim/plan.hpp"
 #include "viz/sim/request_tracker.hpp"
 
 #include <cstdint>

@@ -1,7 +1,7 @@
 #include "test/sim/search/nemesis.hpp"
 
+#include "test/sim/checked/describe.hpp"
 #include "test/sim/search/forged_messages.hpp"
-#include "viz/sim/describe.hpp"
 
 #include <fmt/core.h>
 
@@ -14,7 +14,7 @@ namespace graftd::sim {
 
 using std::chrono::milliseconds;
 
-Nemesis::Nemesis(Cluster& cluster, Administrator& administrator)
+Nemesis::Nemesis(CheckedCluster& cluster, Administrator& administrator)
     : cluster_(cluster), administrator_(administrator) {
   cluster.crash_handler = [this](std::size_t node_index) { restart_later(node_index); };
 }

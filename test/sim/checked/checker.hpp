@@ -1,7 +1,7 @@
 #pragma once
 
-#include "viz/sim/coverage.hpp"
-#include "viz/sim/ledger.hpp"
+#include "test/sim/checked/coverage.hpp"
+#include "test/sim/checked/ledger.hpp"
 #include "viz/sim/node.hpp"
 
 #include <map>
@@ -12,13 +12,6 @@
 #include <vector>
 
 namespace graftd::sim {
-
-// All nodes of a simulated cluster, by node index.
-using Nodes = std::vector<std::unique_ptr<Node>>;
-
-// Returns the node index, which is the number at the end of a simulated node's ID: 3 for "n3" or
-// "node3". Throws InvariantViolation if the ID does not have that form.
-std::size_t node_index_of(const NodeId& id);
 
 // Checks the Raft invariants while a simulation runs. The checker observes the nodes from the
 // outside, through their sent messages, disk writes and events, and throws InvariantViolation at
