@@ -190,7 +190,7 @@ void write_configuration(ByteWriter& out, const Configuration& configuration) {
   }
   out.fixed64(configuration.hash_key.low);
   out.fixed64(configuration.hash_key.high);
-  // In version 1, this byte was only the flag.
+  // The version and the flag share one byte.
   out.byte(static_cast<std::uint8_t>(2 * (configuration.version - 1) +
                                      (configuration.is_forming ? 1 : 0)));
 }

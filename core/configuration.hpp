@@ -33,8 +33,7 @@ struct Member {
   std::uint64_t quota_bytes = 0;
   // If not 0, the member asks for etcd's quota rules, with this limit on the encoded size.
   std::uint64_t strict_quota_bytes = 0;
-  // If not 0, the member's quota including values on disk, which exceeds `quota_bytes`. Cluster
-  // version 1 cannot decode it.
+  // If not 0, the member's quota including values on disk, which exceeds `quota_bytes`.
   std::uint64_t disk_quota_bytes = 0;
   // The ID that the member had as an UnstartedMember, or 0 if it never was one. See member_id_of().
   std::uint64_t member_id = 0;
@@ -93,8 +92,8 @@ struct Configuration {
   // written to a log whose latest configuration is forming (core/formation/formation.hpp).
   bool is_forming = false;
   // The cluster version, which selects the rules for applying later entries. The leader raises it
-  // once all members support that, and it never falls. Version 2 limits the work of a transaction,
-  // binds a session to its user, and does not count large values as memory.
+  // once all members support that, and it never falls. Every cluster begins with version 2 or
+  // later, so only a configuration without members has the default.
   std::uint8_t version = 1;
   bool operator==(const Configuration&) const = default;
 

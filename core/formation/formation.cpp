@@ -377,7 +377,6 @@ bool Formation::admits(const View& view, const Query& query, bool is_sender_trus
 Query Formation::join_query(const Decision& decision, kv::JoinRequest self) const {
   self.member_id = decision.member_id;
   self.add_only = true;
-  kv::adapt_quota(self, decision.evidence.configuration);
   const auto& places = decision.evidence.configuration.unstarted;
   if (const auto place = places.find(record_.etcd_member_id);
       place != places.end() && !place->second.peer_urls.empty()) {

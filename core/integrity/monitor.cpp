@@ -74,7 +74,7 @@ void Monitor::log(raft::StepContext& ctx,
 // ---- The condition of this member ----
 
 bool Monitor::compares() const {
-  return interval_ > Duration{} && raft_.committed_configuration().version >= 2;
+  return interval_ > Duration{} && !raft_.committed_configuration().members.empty();
 }
 
 std::size_t Monitor::other_intact_voters() const {
@@ -167,10 +167,7 @@ void Monitor::on_condition_changed(raft::StepContext& ctx) {
         "serving all but the damaged values, because no intact member can take over",
         std::string(damaged_values_advice));
   } else if (condition() == Condition::repairing) {
-    log(ctx,
-        "warn",
-        "not serving clients until an intact member has sent its state",
-        compares() ? "" : "that needs this version on all members, so finish the upgrade");
+    log(ctx, "warn", "not serving clients until an intact member has sent its state", "");
   } else if (condition() == Condition::reloading) {
     ++record_.repairs_in_a_row;
     log(ctx, "warn", "reloading the state from disk", "");

@@ -349,14 +349,4 @@ std::uint64_t approximate_bytes(const Request& request) {
              request);
 }
 
-void adapt_quota(JoinRequest& join, const Configuration& configuration) {
-  if (configuration.version < 2) {
-    const NodeId* limiting = find_limiting_member(configuration);
-    const std::uint64_t current =
-        limiting != nullptr ? configuration.find(*limiting)->quota_bytes : 0;
-    join.quota_bytes = std::max(join.quota_bytes, std::min(current, join.disk_quota_bytes));
-    join.disk_quota_bytes = 0;
-  }
-}
-
 }  // namespace graftd::kv

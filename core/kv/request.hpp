@@ -207,7 +207,7 @@ struct JoinRequest {
   bool add_only = false;          // Respond once the member is added; it may be started later.
   std::uint64_t quota_bytes = 0;  // As in Member; 0 if unknown.
   std::uint64_t strict_quota_bytes = 0;  // As in Member. Ignored if quota_bytes is 0.
-  std::uint64_t disk_quota_bytes = 0;    // Likewise. Must be 0 in cluster version 1.
+  std::uint64_t disk_quota_bytes = 0;    // Likewise.
   // If not 0, the request may only claim the UnstartedMember with this ID, or update the member
   // that has this ID and `storage_id`. The peer URLs that the cluster has recorded then stay in
   // effect.
@@ -538,10 +538,6 @@ using Response = std::variant<AppliedResponse,
                               KeepAliveResponse,
                               LeasesResponse,
                               ValuesResponse>;
-
-// Replaces the two quotas in `join` with one if `configuration` has cluster version 1. That quota
-// counts large values, so the member's memory does not lower it.
-void adapt_quota(JoinRequest& join, const Configuration& configuration);
 
 // Returns an estimate of the memory that a pending request occupies, for enforcing limits.
 std::uint64_t approximate_bytes(const Request& request);

@@ -27,12 +27,6 @@ bool is_allowed_during_corrupt_alarm(const Operation* operation) {
          (revoke != nullptr && revoke->as_of != Index{});
 }
 
-// Such a grant fails in cluster version 1, except in etcd's log, whose requests have no index.
-bool grants_reserved_id(Index index, const std::vector<const Operation*>& operations) {
-  const auto* grant = operations.empty() ? nullptr : std::get_if<GrantLeaseOp>(operations.front());
-  return grant != nullptr && grant->id == lease_granted_in_txn && index != Index{};
-}
-
 }  // namespace
 
 // Checks that a key may be attached to `lease_id`. `grant` is the transaction's own grant, or null.
@@ -208,7 +202,7 @@ std::optional<bool> TxnExecution::evaluate(const StateMachine& store,
   }
   if (!comparison_) {
     comparison_.emplace(comparison, store.revision_);
-    comparison_->loadable_bytes = store.version() >= 2 ? loadable_bytes_ : UINT64_MAX;
+    comparison_->loadable_bytes = has_work_limits() ? loadable_bytes_ : UINT64_MAX;
   }
   if (!comparison_->advance(store, budget)) {
     return std::nullopt;
@@ -221,10 +215,13 @@ std::optional<bool> TxnExecution::evaluate(const StateMachine& store,
   return is_true;
 }
 
+// A request from etcd's log, which has no index, must have the effect that it had on etcd.
+bool TxnExecution::has_work_limits() const { return index_ != Index{}; }
+
 bool TxnExecution::has_too_many_visits(const StateMachine& store) const {
   const std::uint64_t pass =
       store.size() + WorkBudget::scan_units(store.quota().status().live_bytes);
-  return (visits_ > visits_max + passes_max * pass || loadable_bytes_ == 0) && store.version() >= 2;
+  return (visits_ > visits_max + passes_max * pass || loadable_bytes_ == 0) && has_work_limits();
 }
 
 // Every delete looks up each key in its range that another operation names.
@@ -250,9 +247,8 @@ void TxnExecution::count_repeated_visits(const StateMachine& store) {
 }
 
 TxnError TxnExecution::validate(const StateMachine& store) {
-  if (store.version() < 2) {
-    return grants_reserved_id(index_, operations_) ? TxnError::lease_exists
-                                                   : store.validate(operations_, guard_);
+  if (!has_work_limits()) {
+    return store.validate(operations_, guard_);
   }
   std::uint64_t copied_bytes = 0;
   std::size_t deletes = 0;

@@ -29,9 +29,8 @@ namespace graftd::kv {
 // all others are returned as DeferredReads (deferred_reads.hpp).
 class TxnExecution {
  public:
-  // From cluster version 2 on, a transaction fails before it writes if it exceeds one of these
-  // limits, which must be the same on all members. Deletes need none, since each key that they
-  // remove took a put to create.
+  // A transaction fails before it writes if it exceeds one of these limits, which must be the same
+  // on all members. Deletes need none, since each key that they remove took a put to create.
   //
   // Visits of keys, in the units of WorkBudget, in addition to `passes_max` passes over the store.
   static constexpr std::uint64_t visits_max = 10'000'000;
@@ -74,6 +73,7 @@ class TxnExecution {
   std::optional<bool> evaluate(const StateMachine& store,
                                const Comparison& comparison,
                                WorkBudget& budget);
+  bool has_work_limits() const;
   bool has_too_many_visits(const StateMachine& store) const;
   // Adds the visits that the write phase will make beyond one for each key.
   void count_repeated_visits(const StateMachine& store);

@@ -103,7 +103,7 @@ void write_body(ByteWriter& out, const AppendReply& reply) {
   out.varint(reply.lost_incarnation.value);
   out.varint(reply.write_rate + 1);  // unlimited_rate wraps around to 0, which takes one byte.
 
-  // Version 1 has no such field.
+  // The flag is omitted if it is false.
   if (reply.lacks_space) {
     out.boolean(true);
   }

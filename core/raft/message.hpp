@@ -28,7 +28,7 @@ struct AppendRequest {
   std::vector<Entry> entries;
   // True if the request only announces `commit`. A follower that accepts it sends no reply.
   bool commit_only = false;
-  // The log hash at prev_index, or 0 while a member may run wire version 1. An index and a term
+  // The log hash at prev_index, or 0 if the leader has not sent the hash. An index and a term
   // identify an entry only as long as no majority was rolled back (Raft::detect_divergence()).
   Digest prev_hash{};
 };
@@ -50,7 +50,7 @@ struct AppendReply {
   Incarnation lost_incarnation{};
   // The bytes of entries per second that the sender can sustain (Raft::set_write_rate()).
   std::uint64_t write_rate = unlimited_rate;
-  // True if the sender's disk is down to its reserve. Set only from cluster version 2 on.
+  // True if the sender's disk is down to its reserve.
   bool lacks_space = false;
 };
 
@@ -150,7 +150,6 @@ struct ForwardReply {
 };
 
 // The digests that the leader and a follower exchange to compare their states (core/integrity).
-// Sent only from cluster version 2 on.
 struct StateCheck {
   std::string data{};  // Opaque to Raft.
 };
@@ -189,7 +188,7 @@ std::string_view kind_name(const MessageBody& body);
 // version may write a new kind of entry only when Configuration::version has reached it.
 constexpr std::uint8_t wire_version = cluster_version_max;
 // The oldest version of the peer protocol and of the log entry format that this build supports.
-constexpr std::uint8_t wire_version_min = 1;
+constexpr std::uint8_t wire_version_min = 2;
 
 // Appends the encoding of `message` to `out`. The stream adds the length and checksum
 // (net/peers/stream.hpp). Integers are LEB128 varints, which keeps heartbeats small. `from` and

@@ -171,7 +171,7 @@ AppendRequest Raft::heartbeat_after(const Position& prev) const {
           .commit = commit_,
           .round = leader_state().round,
           .entries = {},
-          .prev_hash = committed_configuration().version >= 2 ? prev.log_hash : Digest{}};
+          .prev_hash = prev.log_hash};
 }
 
 // A probe carries at most one entry, because it is likely to be rejected. It carries none before
@@ -305,7 +305,7 @@ void Raft::on_append_request(StepContext& ctx,
 
 void Raft::reply_to_append(StepContext& ctx, const NodeId& leader, AppendReply reply) {
   reply.write_rate = write_rate_;
-  reply.lacks_space = disk_space_ != DiskSpace::enough && committed_configuration().version >= 2;
+  reply.lacks_space = disk_space_ != DiskSpace::enough;
   const bool waits_for_disk = !is_durable(reply.accepted ? reply.match : Index{});
   const Duration waited = ctx.now.mono - write_pending_since_.value_or(ctx.now.mono);
   if (waits_for_disk && waited > options_.heartbeat_interval && disk_space_ != DiskSpace::none &&

@@ -184,7 +184,6 @@ void LocalMember::announce_address() {
     return;
   }
   kv::JoinRequest request = make_own_join_request(options_, identity_.storage_id);
-  kv::adapt_quota(request, replica_.configuration());
   const bool has_moved = formation_.machine().is_moving(*self);
   if (!has_moved) {
     request.member_id = member_id_of(identity_.node, *self);

@@ -72,7 +72,6 @@ void Quota::set_limit(const Configuration& configuration) {
   status_.limit_bytes = status_.is_strict
                             ? strict_limit
                             : find_smallest(configuration, &Member::total_quota_bytes).first;
-  memory_measure_ = configuration.version >= 2 ? &Cost::memory : &Cost::total;
   update_status(lease_count_);
   if (status_.is_strict) {
     status_.alarms.clear_automatic();
@@ -89,14 +88,14 @@ bool Quota::allows(Cost growth) const {
   }
   if (status_.is_strict) {
     return is_within(status_.used_bytes() + growth.encoded, status_.limit_bytes) &&
-           is_within(status_.memory_bytes + growth.*memory_measure_, status_.memory_limit_bytes);
+           is_within(status_.memory_bytes + growth.memory, status_.memory_limit_bytes);
   }
   const bool is_blocked = status_.alarms.has_automatic() && !status_.can_resume();
   const auto fits = [&](Measure measure, std::uint64_t limit) {
     return growth.*measure == 0 || is_within((live() + growth).*measure, limit);
   };
   return (growth.total == 0 || !is_blocked) && fits(&Cost::total, status_.limit_bytes) &&
-         fits(memory_measure_, status_.memory_limit_bytes);
+         fits(&Cost::memory, status_.memory_limit_bytes);
 }
 
 void Quota::update_status(std::size_t lease_count) {
@@ -104,8 +103,8 @@ void Quota::update_status(std::size_t lease_count) {
   const Cost history = total_ - total_through_compacted_;
   status_.live_bytes = status_.is_strict ? live().encoded : live().total;
   status_.history_bytes = status_.is_strict ? history.encoded : history.total;
-  status_.memory_bytes = (live() + history).*memory_measure_;
-  status_.memory_history_bytes = history.*memory_measure_;
+  status_.memory_bytes = (live() + history).memory;
+  status_.memory_history_bytes = history.memory;
 }
 
 void Quota::raise_alarm() {
@@ -136,7 +135,7 @@ std::optional<Revision> Quota::reclaim(const Revisions& revisions) {
   }
   const Revision needed =
       std::max(compaction_for(&Cost::total, status_.limit_bytes, clears),
-               compaction_for(memory_measure_, status_.memory_limit_bytes, clears));
+               compaction_for(&Cost::memory, status_.memory_limit_bytes, clears));
   if (needed == Revision{} || revisions.compacted == revisions.current) {
     return std::nullopt;
   }

@@ -11,8 +11,8 @@
 #include <optional>
 
 // The storage quota, which bounds the size of the keys, the history and the leases, and separately
-// the memory that they take on every member. From cluster version 2 on, the second bound does not
-// count large values, which are on disk.
+// the memory that they take on every member. The second bound does not count large values, which
+// are on disk.
 //
 // Each limit is the smallest that a member has in the last applied configuration. The usage is the
 // sum of the live data (current keys and leases) and of the changes after the compacted revision.
@@ -225,7 +225,7 @@ class Quota {
   std::optional<Revision> enforce(const Revisions& revisions) {
     const Cost held = live() + held_history();
     const bool fits =
-        held.total <= status_.limit_bytes && held.*memory_measure_ <= status_.memory_limit_bytes;
+        held.total <= status_.limit_bytes && held.memory <= status_.memory_limit_bytes;
     return status_.is_strict || (fits && !status_.alarms.has_automatic()) ? std::nullopt
                                                                           : reclaim(revisions);
   }
@@ -252,8 +252,7 @@ class Quota {
   Cost total_before(Revision revision) const;
 
   QuotaStatus status_;
-  Measure memory_measure_ = &Cost::total;  // Depends on the cluster version.
-  std::uint64_t limiting_member_id_ = 0;   // The etcd ID of the member that sets the limit.
+  std::uint64_t limiting_member_id_ = 0;  // The etcd ID of the member that sets the limit.
   Cost keys_;
   std::uint64_t delete_bytes_ = 0;
   std::size_t lease_count_ = 0;

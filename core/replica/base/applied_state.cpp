@@ -109,9 +109,7 @@ std::optional<kv::Response> AppliedState::check_session(const Entry& entry,
                                                         const HashKey& hash_key,
                                                         bool wants_response) {
   const auto& session_write = std::get<kv::SessionWrite>(command);
-  const kv::OwnerId writer = store_.version() >= 2
-                                 ? kv::guard_of(entry.payload).value_or(kv::AuthGuard{}).owner
-                                 : kv::OwnerId{};
+  const kv::OwnerId writer = kv::guard_of(entry.payload).value_or(kv::AuthGuard{}).owner;
   const kv::Sessions::CheckResult check =
       sessions_.register_write(entry.index, session_write, hash_key, writer);
   if (const auto* duplicate = std::get_if<kv::Sessions::Duplicate>(&check)) {

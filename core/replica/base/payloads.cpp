@@ -122,7 +122,7 @@ void set_chunk(raft::InstallSnapshotRequest& request, const ChunkPayload& chunk)
   out.boolean(chunk.metadata.has_value());
   if (chunk.metadata) {
     kv::write_snapshot_metadata(out, *chunk.metadata);
-    if (chunk.metadata->configuration.version >= 2 && chunk.history_digest != Digest{}) {
+    if (chunk.history_digest != Digest{}) {
       out.fixed64(chunk.history_digest.value);
     }
   }

@@ -38,7 +38,7 @@ struct ChunkPayload {
   std::vector<kv::KeyValue> kvs{};                 // Keys as they were before the history begins.
   std::optional<kv::SnapshotMetadata> metadata{};  // Present in the last chunk only.
   std::vector<kv::KeyVersion> changes{};  // The next part of the history; loaded after `kvs`.
-  Digest history_digest{};                // Sent with the metadata, from cluster version 2 on.
+  Digest history_digest{};                // Sent with the metadata.
 };
 
 // Encodes `request` as the `data` of a raft::ForwardRequest. `guard` lets the leader check that the

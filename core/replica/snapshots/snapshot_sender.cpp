@@ -88,8 +88,8 @@ void SnapshotSender::advance(StepContext& ctx, bool may_start) {
   }
 }
 
-// The timeout runs once before the heartbeat round and once after its reply, because a follower of
-// an older version does not report that it is writing.
+// The timeout runs once before the heartbeat round and once after its reply, because the follower
+// may still be writing the chunks.
 void SnapshotSender::detect_loss(StepContext& ctx, const NodeId& peer, Transfer& transfer) {
   if (raft_.progress_of(peer)->acked_round < transfer.check_round) {
     transfer.waiting_since = ctx.now.mono;

@@ -105,9 +105,9 @@ TEST_CASE("invalid combinations of lease operations are rejected without crashin
   CHECK(apply(grant, RevokeLeaseOp{}) != TxnError::none);
   CHECK(apply(grant, RevokeLeaseOp{lease_granted_in_txn}) != TxnError::none);
   CHECK(apply(grant, GrantLeaseOp{{store.index + 1}, seconds(1)}) != TxnError::none);
-  CHECK(apply(GrantLeaseOp{lease_granted_in_txn, seconds(1)}) != TxnError::none);
   CHECK(apply(PutOp{"a", "x", lease_granted_in_txn}) != TxnError::none);
   CHECK(apply(grant, PutOp{"a", "x", lease_granted_in_txn}) == TxnError::none);
+  CHECK(apply(GrantLeaseOp{lease_granted_in_txn, seconds(1)}) == TxnError::none);
   CHECK(!decode_command(encode_command(Txn{{}, {GrantLeaseOp{}}, {}})));
 }
 

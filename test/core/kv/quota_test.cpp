@@ -118,13 +118,13 @@ TEST_CASE_FIXTURE(QuotaFixture, "during the alarm only writes that add data are 
   CHECK(execute(RangeOp{prefix_range("")}) == TxnError::none);
 }
 
-TEST_CASE_FIXTURE(QuotaFixture, "large values count as memory until the cluster version is 2") {
+TEST_CASE_FIXTURE(QuotaFixture, "large values do not count as memory") {
   Configuration configuration;
   configuration.members[{"n0"}] = {.quota_bytes = 10'000, .disk_quota_bytes = 100'000};
   apply(ChangeConfiguration{configuration});
-  fill();
-  configuration.version = 2;
-  apply(ChangeConfiguration{configuration});
+  for (char key = 'a'; key < 'k'; ++key) {
+    REQUIRE(put(key) == TxnError::none);
+  }
   CHECK(put('k', 80'000) == TxnError::none);
   SUBCASE("the disk bounds them") { CHECK(put('l', 20'000) == TxnError::quota_exceeded); }
   SUBCASE("memory still bounds small values") {
@@ -133,15 +133,6 @@ TEST_CASE_FIXTURE(QuotaFixture, "large values count as memory until the cluster 
     CHECK(usage.live_bytes < 99'000);
     CHECK(usage.memory_live_bytes() > 9'500);
   }
-}
-
-TEST_CASE("the memory of an upgraded member does not lower the quota of cluster version 1") {
-  Configuration configuration;
-  configuration.members[{"n0"}].quota_bytes = 700;
-  JoinRequest join{.quota_bytes = 500, .disk_quota_bytes = 2000};
-  adapt_quota(join, configuration);
-  CHECK(join.quota_bytes == 700);
-  CHECK(join.disk_quota_bytes == 0);
 }
 
 TEST_CASE_FIXTURE(QuotaFixture, "the alarm clears once the live data is below 90 percent") {
@@ -190,14 +181,14 @@ TEST_CASE_FIXTURE(QuotaFixture, "a manual alarm rejects all puts until it is dis
 
 TEST_CASE_FIXTURE(QuotaFixture, "a strict quota keeps the history and its alarm") {
   set_quotas(10'000, 20'000, true);
-  for (int i = 0; i < 9; ++i) {
-    REQUIRE(put('a') == TxnError::none);
+  for (int i = 0; i < 19; ++i) {
+    REQUIRE(put('a', 500) == TxnError::none);
   }
-  SUBCASE("put") { CHECK(put('a') == TxnError::quota_exceeded); }
+  SUBCASE("put") { CHECK(put('a', 500) == TxnError::quota_exceeded); }
   SUBCASE("transaction") {
-    CHECK(execute(PutOp{"a", std::string(679, 'v')}) == TxnError::quota_exceeded);
+    CHECK(execute(PutOp{"a", std::string(179, 'v')}) == TxnError::quota_exceeded);
   }
-  CHECK(usage.memory_bytes == 9161);
+  CHECK(usage.memory_bytes == 9661);
   CHECK(apply(Delete{"a"}) == TxnError::none);
   CHECK(store.revisions().compacted == Revision{});
   apply(CompactHistory{});

@@ -185,7 +185,7 @@ TEST_CASE("a member that does not respond to the client executes no reads") {
   CHECK(applied.txn_result->results.at(0) == OperationResult(RangeResult{}));
 }
 
-TEST_CASE("from cluster version 2 on, a transaction with too much work fails whatever the slices") {
+TEST_CASE("a transaction with too much work fails whatever the slices") {
   // With long keys, few visits reach the limit.
   const std::string key(1 << 20, 'k');
   const Comparison exists{
@@ -207,10 +207,12 @@ TEST_CASE("from cluster version 2 on, a transaction with too much work fails wha
       txn.then_ops.emplace_back(UpdateOp{std::to_string(i)});
     }
   }
-  SlicedStore older = store;
-  CHECK(older.apply(txn, 1000).error == TxnError::none);
+  // A request from etcd's log has no index, and no limit.
+  SlicedStore converted = store;
+  TxnExecution replay({}, txn, {}, false);
+  WorkBudget unlimited;
+  CHECK(replay.run(converted.state, unlimited).value().error == TxnError::none);
 
-  store.state.apply({++store.index}, encode_command(ChangeConfiguration{{.version = 2}}));
   const Digest before = store.state.digest();
   for (const std::uint64_t work : {1U, 1000U, 100'000'000U}) {
     CHECK(store.apply(txn, work).error == expected);

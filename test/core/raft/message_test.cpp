@@ -72,7 +72,7 @@ TEST_CASE("a decoded entry keeps its payload and gets its index from its positio
   CHECK(request.entries[0].payload == std::string("pay\0load", 8));
 }
 
-TEST_CASE("the log hash of a request is optional, because wire version 1 has none") {
+TEST_CASE("the log hash of a request is optional") {
   const std::string bytes = to_bytes(make_message(AppendRequest{.prev_hash = {77}}));
   const auto hash_in = [](const std::string& encoded) {
     return std::get<AppendRequest>(decode_message(encoded, {"n0"}, {"n1"}).value().body).prev_hash;

@@ -94,10 +94,10 @@ TEST_CASE("extra fields in a handshake from a newer version are ignored") {
 TEST_CASE("a hello with too old a version is rejected with a message that names both versions") {
   std::string bytes;
   encode_hello(make_hello(node1, {"node0"}), bytes);
-  bytes[12] = 0;
+  bytes[12] = 1;
   const auto decoded = decode_hello(bytes);
   REQUIRE(std::holds_alternative<HandshakeError>(decoded));
-  CHECK(std::get<HandshakeError>(decoded).reason.find("versions: 0 and 1 to 2") !=
+  CHECK(std::get<HandshakeError>(decoded).reason.find("versions: 1 and 2 to 2") !=
         std::string::npos);
 }
 
