@@ -13,16 +13,13 @@ bool lacks_entry(const Report& leader, const Position& entry) {
   if (leader.entry_term == Term{}) {
     return leader.last_index < entry.index;
   }
-  return leader.entry_term != entry.term ||
-         (leader.entry_hash != Digest{} && leader.entry_hash != entry.log_hash);
+  return leader.entry_term != entry.term || leader.entry_hash != entry.log_hash;
 }
 
 // Returns the reports with a more advanced log of the same cluster, the best first (thesis §3.6.1).
 std::vector<const Report*> find_better_logs(const View& view, const std::vector<Report>& reports) {
-  // An earlier version reports no term.
-  const auto rank = [&](const Report* other) {
-    return std::tuple(other->last_term != Term{} ? other->last_term : view.last_term,
-                      other->last_index);
+  const auto rank = [](const Report* other) {
+    return std::tuple(other->last_term, other->last_index);
   };
   std::vector<const Report*> better;
   for (const Report& other : reports) {

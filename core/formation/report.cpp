@@ -52,36 +52,6 @@ EtcdLog read_etcd_log(ByteReader& in) {
   return log;
 }
 
-void write_later_fields(ByteWriter& out, const Report& report) {
-  out.text(report.stored_cluster.text);
-  out.varint(report.last_term.value);
-  out.fixed64(report.entry_hash.value);
-  out.boolean(report.wants_force);
-  write_urls(out, report.abandoned);
-  write_urls(out, report.matching);
-  write_urls(out, report.differing);
-  if (report.etcd) {
-    out.varint(report.etcd->checkpoint.index.value);
-    out.varint(report.etcd->checkpoint.revision.value);
-    out.fixed64(report.etcd->checkpoint.digest.value);
-    out.fixed64(report.etcd->leases_and_users.value);
-  }
-}
-
-void read_later_fields(ByteReader& in, Report& report) {
-  report.stored_cluster.text = in.text();
-  report.last_term = {in.varint()};
-  report.entry_hash = {in.fixed64()};
-  report.wants_force = in.boolean();
-  report.abandoned = read_urls(in);
-  report.matching = read_urls(in);
-  report.differing = read_urls(in);
-  if (report.etcd) {
-    report.etcd->checkpoint = {{in.varint()}, {in.varint()}, {in.fixed64()}};
-    report.etcd->leases_and_users = {in.fixed64()};
-  }
-}
-
 }  // namespace
 
 std::optional<bool> EtcdHistory::matches(const EtcdCheckpoint& other) const {
@@ -170,8 +140,8 @@ std::optional<Query> decode_query(std::string_view body) {
     }
     query.join = *join;
   }
-  query.address = in.finished() ? "" : in.text();
-  query.call_back = in.finished() ? "" : in.text();
+  query.address = in.text();
+  query.call_back = in.text();
   return in.ok() ? std::optional(std::move(query)) : std::nullopt;
 }
 
@@ -205,7 +175,19 @@ std::string encode_report(Report report) {
   out.boolean(report.has_joined);
   out.text(report.join_rejection);
   out.boolean(report.is_starting);
-  write_later_fields(out, report);
+  out.text(report.stored_cluster.text);
+  out.varint(report.last_term.value);
+  out.fixed64(report.entry_hash.value);
+  out.boolean(report.wants_force);
+  write_urls(out, report.abandoned);
+  write_urls(out, report.matching);
+  write_urls(out, report.differing);
+  if (report.etcd) {
+    out.varint(report.etcd->checkpoint.index.value);
+    out.varint(report.etcd->checkpoint.revision.value);
+    out.fixed64(report.etcd->checkpoint.digest.value);
+    out.fixed64(report.etcd->leases_and_users.value);
+  }
   return body;
 }
 
@@ -233,10 +215,17 @@ std::optional<Report> decode_report(std::string_view body) {
                 .entry_term = {in.varint()},
                 .has_joined = in.boolean(),
                 .join_rejection = std::string(in.text()),
-                .is_starting = in.boolean()};
-  report.stored_cluster = report.cluster;
-  if (!in.finished()) {
-    read_later_fields(in, report);
+                .is_starting = in.boolean(),
+                .stored_cluster = {std::string(in.text())},
+                .last_term = {in.varint()},
+                .entry_hash = {in.fixed64()},
+                .wants_force = in.boolean(),
+                .abandoned = read_urls(in),
+                .matching = read_urls(in),
+                .differing = read_urls(in)};
+  if (report.etcd) {
+    report.etcd->checkpoint = {{in.varint()}, {in.varint()}, {in.fixed64()}};
+    report.etcd->leases_and_users = {in.fixed64()};
   }
   return in.ok() ? std::optional(std::move(report)) : std::nullopt;
 }

@@ -141,7 +141,6 @@ struct Report {
   // The node has a store on which it is about to run, or only its client port has responded.
   bool is_starting = false;
 
-  // Earlier versions do not send these.
   ClusterId stored_cluster{};  // That of the store, also while the node waits.
   Term last_term{};
   Digest entry_hash{};                   // The log hash at Query::entry_index.

@@ -326,26 +326,12 @@ std::optional<MemberReport> report_in_event(std::string_view line) {
       net::get_string(*event, "node") != report->id) {
     return std::nullopt;
   }
-  if (!report->uptime_us) {
-    if (!event->contains("term")) {
-      return std::nullopt;  // The event bypassed a slow disk, and does not name the leader.
-    }
-    MetricReader{*event}("run", report->cluster);
-    MetricReader{*event}("term", report->term);
-    MetricReader{*details}("leader", report->leader);
-  }
   return report;
 }
 
 std::optional<MemberReport> report_in_status(const boost::json::object& status) {
   const boost::json::object* health = net::find_object(status, "health");
-  std::optional<MemberReport> report = health != nullptr ? parse_report(*health) : std::nullopt;
-  if (report && !report->uptime_us) {
-    MetricReader{status}("cluster", report->cluster);
-    MetricReader{status}("term", report->term);
-    MetricReader{status}("leader", report->leader);
-  }
-  return report;
+  return health != nullptr ? parse_report(*health) : std::nullopt;
 }
 
 }  // namespace graftd::health

@@ -273,7 +273,7 @@ std::string encode_report(const MemberReport& report);
 std::optional<MemberReport> parse_report(const boost::json::object& object);
 
 // Return the report in a `node.stat` event, or in the response to `GET /v1/status`, if there is
-// one. The previous release has the cluster, term and leader only outside of the report.
+// one.
 std::optional<MemberReport> report_in_event(std::string_view line);
 std::optional<MemberReport> report_in_status(const boost::json::object& status);
 

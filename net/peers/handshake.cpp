@@ -36,27 +36,25 @@ void read_incarnations(ByteReader& in,
   }
 }
 
-// Earlier versions send a list with the addresses of all members. Only the sender's own counts.
+// All fields but the address are reserved. Wire version 2 requires them, with these values in the
+// first two.
 void write_address(ByteWriter& out, const Hello& hello) {
   out.varint(1);
   out.text(hello.node.text);
   out.varint(hello.storage_id.value);
   out.varint(hello.incarnation.value);
   out.text(hello.address);
-  out.text("");  // The client address.
+  out.text("");
 }
 
-std::string read_address(ByteReader& in, const NodeId& sender) {
-  std::string own;
-  for (std::uint64_t remaining = in.list_size(5); remaining > 0 && in.ok(); --remaining) {
-    const bool is_sender = in.text() == sender.text;
-    in.varint();
-    in.varint();
-    const std::string_view address = in.text();
-    in.text();
-    own = is_sender ? std::string(address) : own;
-  }
-  return own;
+std::string read_address(ByteReader& in) {
+  in.varint();
+  in.text();
+  in.varint();
+  in.varint();
+  std::string address(in.text());
+  in.text();
+  return address;
 }
 
 // Returns true if parsing succeeded. Trailing bytes are allowed only from a newer version, which
@@ -83,7 +81,7 @@ std::optional<HelloResponse> parse_hello_response(std::string_view bytes) {
   response.node.text = reader.text();
   response.storage_id = {reader.fixed64()};
   read_incarnations(reader, response.incarnations, response.your_last_incarnation);
-  read_address(reader, response.node);
+  reader.varint();  // This field is reserved.
   const bool is_valid = response.max_version >= raft::wire_version_min &&
                         is_fully_parsed(reader, response.max_version) &&
                         status <= static_cast<std::uint8_t>(HelloStatus::superseded) &&
@@ -135,8 +133,6 @@ raft::PeerHandshake to_peer_handshake(const HelloResponse& response) {
           response.max_version};
 }
 
-bool is_hello_response(std::string_view payload) { return payload.starts_with(magic); }
-
 void encode_hello(const Hello& hello, std::string& out) {
   out.append(magic);
   ByteWriter writer(out);
@@ -178,7 +174,7 @@ std::variant<Hello, HandshakeError> decode_hello(std::string_view bytes) {
   if (hello.your_last_incarnation) {
     hello.your_storage_id = {reader.fixed64()};
   }
-  hello.address = read_address(reader, hello.node);
+  hello.address = read_address(reader);
   if (!is_fully_parsed(reader, hello.max_version) || hello.incarnation > incarnation_max ||
       !is_valid_id(hello.cluster.text) || !is_valid_id(hello.node.text) ||
       !is_valid_id(hello.to.text)) {
@@ -197,7 +193,7 @@ void encode_hello_response(const HelloResponse& response, std::string& out) {
   writer.text(response.node.text);
   writer.fixed64(response.storage_id.value);
   write_incarnations(writer, response.incarnations, response.your_last_incarnation);
-  writer.varint(0);  // No addresses; see write_address().
+  writer.varint(0);  // This field is reserved. Wire version 2 requires the value 0.
 }
 
 std::optional<HelloResponse> decode_hello_response(std::string_view bytes) {

@@ -88,11 +88,6 @@ raft::PeerHandshake to_peer_handshake(const Hello& hello, StorageId receiver);
 // responding peer: its identity, its recent process starts (incarnations) and its protocol version.
 raft::PeerHandshake to_peer_handshake(const HelloResponse& response);
 
-// Returns true if the frame `payload` starts with the handshake's magic prefix, which no Raft
-// message does. After the handshake, only earlier versions send such frames, to spread
-// addresses, and they are ignored.
-bool is_hello_response(std::string_view payload);
-
 // Appends the encoding of `hello` to `out`, without a frame header. It starts with a magic prefix
 // and the sender's newest protocol version. Later versions may only append fields, which older
 // readers ignore.

@@ -90,9 +90,6 @@ void InboundLink::on_frame(std::string_view payload) {
   if (const auto probe = decode_probe(payload)) {
     return handlers_.on_probe(hello_.node, *probe);
   }
-  if (is_hello_response(payload)) {
-    return;
-  }
   auto message = raft::decode_message(payload, hello_.node, identity_.node);
   if (!message) {
     return on_broken("the peer sent an invalid message");

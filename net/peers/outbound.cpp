@@ -262,9 +262,6 @@ void OutboundLink::on_frame(std::string_view payload) {
   if (const auto probe = decode_probe(payload)) {
     return handlers_.on_probe(peer_, *probe);
   }
-  if (is_hello_response(payload)) {
-    return;
-  }
   auto message = raft::decode_message(payload, peer_, identity_.node);
   if (!message) {
     return on_broken("the peer sent an invalid message");

@@ -33,7 +33,7 @@ def impersonate(node, context, claimed):
     incarnation = encode_varint(time.time_ns() // 1000)
     frames = frame(MAGIC + WIRE_VERSION + encode_string(status["cluster"]) + encode_string(claimed["id"]) +
                    int(claimed["storage_id"], 16).to_bytes(8, "little") + incarnation +
-                   encode_string(node.id) + b"\0\0\0")
+                   encode_string(node.id) + b"\0\0\1" + encode_string(claimed["id"]) + b"\0\0\0\0")
     requests = (b"\2\1" + encode_string("planted") + encode_string("x"), b"\x0d\7\1\0\0")
     for count, request in enumerate(requests, 1):
         frames += frame(FORWARD_REQUEST + incarnation + encode_varint(count) + b"\0\0" + encode_varint(status["term"]) +
