@@ -186,9 +186,20 @@ DataDirectory::DataDirectory(const std::string& path) : path_(without_trailing_s
                   find_lock_owner(directory_.get())));
 }
 
+EarlierFormatError::EarlierFormatError(const std::string& path)
+    : StoreError(path +
+                 " has the format of a graftd from before commit 75998533, which this version no "
+                 "longer reads. To keep the data, stop all members, run `graftd export` of commit "
+                 "75998533, and pass its file to `graftd restore` with an empty directory") {}
+
 void DataDirectory::check_format() const {
-  const auto check = [this](const char* name, std::int64_t format) {
-    if (format > format_version) {
+  const auto check = [this](std::string_view name, std::int64_t format) {
+    if (format == 1) {
+      throw EarlierFormatError(path_of(name));
+    }
+    // With the file `members`, a higher number in state.db is damage that can be repaired.
+    const bool is_repairable = name == "state.db" && contains("members");
+    if (format > format_version && !is_repairable) {
       throw StoreError(
           fmt::format("{} has format {}, but this version of graftd supports formats up to {}; use "
                       "the graftd version that wrote it",
@@ -202,12 +213,7 @@ void DataDirectory::check_format() const {
     std::from_chars(text.data() + format_prefix.size(), text.data() + text.size(), format);
     check("identity", format);
   }
-  // With the file `members`, another number in state.db is damage that can be repaired.
-  std::vector<const char*> databases = {"raft.db", "raft2.db"};
-  if (!contains("members")) {
-    databases.push_back("state.db");
-  }
-  for (const char* name : databases) {
+  for (const char* name : {"raft.db", "raft2.db", "state.db"}) {
     // https://www.sqlite.org/fileformat2.html#user_version_number
     const std::string header = read(name, 64).value_or("");
     if (header.size() == 64 && header.starts_with("SQLite format 3")) {
@@ -215,6 +221,10 @@ void DataDirectory::check_format() const {
       std::memcpy(&big_endian, &header[60], sizeof big_endian);
       check(name, static_cast<std::int32_t>(ntohl(big_endian)));
     }
+  }
+  // The fence of format 1 was a directory, and may be all that graftd has written.
+  if (contains("snap/db/README")) {
+    throw EarlierFormatError(path_of("snap/db"));
   }
 }
 

@@ -101,12 +101,6 @@ std::string member_directory(const std::string& data_directory);
 // stored as each database's user_version, and in the first line of the file `identity`.
 constexpr std::int64_t format_version = 2;
 
-// Returns true if this version reads files of the given format. Each start rewrites the file
-// `identity`, after which an earlier version refuses the directory.
-constexpr bool is_readable_format(std::int64_t format) {
-  return format >= 1 && format <= format_version;
-}
-
 // The text before the number in the file `identity`. No later format may change it.
 constexpr std::string_view format_prefix = "graftd data directory, format ";
 
@@ -137,9 +131,10 @@ class DataDirectory {
   // messages.
   const std::string& path() const { return path_; }
 
-  // Throws StoreError if a file has a later format than `format_version`. Call it before any file
-  // is interpreted, so that a downgrade is not mistaken for damage. Requires: no database is open,
-  // because closing a file releases the process's POSIX locks on it.
+  // Throws StoreError if a file has a later format than `format_version`, and EarlierFormatError if
+  // it has an earlier one. Call it before any file is interpreted, so that another format is not
+  // mistaken for damage. Requires: no database is open, because closing a file releases the
+  // process's POSIX locks on it.
   void check_format() const;
 
   // Sets the directory's mode to 0700. If that fails, returns a warning for the operator, and
@@ -212,6 +207,11 @@ class StoreError : public std::runtime_error {
 class NoSpaceError : public StoreError {
  public:
   using StoreError::StoreError;
+};
+
+// Thrown if a file was written by a build from before commit 75998533, where compatibility starts.
+struct EarlierFormatError : StoreError {
+  explicit EarlierFormatError(const std::string& path);
 };
 
 // Thrown at startup if state.db fails verification.

@@ -190,8 +190,6 @@ std::string Database::read_header() {
 
 void Database::release_cache() { sqlite3_db_release_memory(handle()); }
 
-std::int64_t Database::changes() const { return sqlite3_changes64(handle()); }
-
 void Database::checkpoint() { checkpoint_in_mode(SQLITE_CHECKPOINT_PASSIVE); }
 
 void Database::checkpoint_and_truncate_wal() { checkpoint_in_mode(SQLITE_CHECKPOINT_TRUNCATE); }

@@ -108,8 +108,6 @@ class Database {
   std::string read_header();
   // Empties SQLite's cache, whose pages have no checksums, so that reads go to the file.
   void release_cache();
-  // Returns the number of rows that the most recent INSERT, UPDATE or DELETE changed.
-  std::int64_t changes() const;
 
   // Returns the underlying SQLite connection, which this object continues to own.
   sqlite3* handle() const { return handle_.get(); }

@@ -12,6 +12,7 @@
 #include "store/archive/state.hpp"
 #include "store/etcd/fence.hpp"
 #include "store/private_file.hpp"
+#include "store/state/earlier_layout.hpp"
 #include "store/state/salvage.hpp"
 #include "store/state/value_files.hpp"
 #include "store/state/wipe.hpp"
@@ -92,6 +93,8 @@ void require_complete_store(const store::DataDirectory& directory, const ExportF
   try {
     directory.check_format();
     record = node::read_record(directory);
+  } catch (const store::EarlierFormatError&) {
+    throw;
   } catch (const store::StoreError&) {
     if (!flags.salvage) {
       throw;
@@ -133,6 +136,7 @@ FinalState read_state(const std::string& member,
   };
   try {
     store::DataDirectory directory(copy.path());
+    store::state::reject_earlier_layout(directory);
     if (!flags.salvage) {
       return store::state::read_final_state(directory);
     }

@@ -37,6 +37,7 @@ std::string normalize_address(const char* flag,
 // Marks the directory as being restored. Deletes the remains of an interrupted restore, but throws
 // if the directory holds data.
 void prepare_directory(store::DataDirectory& directory) {
+  directory.check_format();
   const Record record = node::read_record(directory);
   const Record::Stage stage = record.stage;
   const bool has_store = stage != Record::Stage::restoring && stage != Record::Stage::discarding &&

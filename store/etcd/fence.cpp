@@ -15,7 +15,6 @@ namespace files = std::filesystem;
 
 namespace {
 
-constexpr const char* old_link_target = "used-by-graftd";
 constexpr const char* note_file = "README";
 
 // bbolt initializes an empty file, and looks for its two meta pages in any other.
@@ -38,12 +37,7 @@ bool is_fence(const std::string& path) {
 }
 
 bool has_fence(const std::string& member_directory) {
-  return is_fence(files::path(member_directory) / database_file) || has_old_fence(member_directory);
-}
-
-bool has_old_fence(const std::string& member_directory) {
-  std::error_code ignored;
-  return files::is_directory(files::path(member_directory) / database_file, ignored);
+  return is_fence(files::path(member_directory) / database_file);
 }
 
 // A snapshot is a database, whose size is a multiple of 512, followed by its SHA-256. It does not
@@ -54,12 +48,6 @@ std::string find_file_in_fence(const std::string& member_directory) {
   if (files::exists(member / "wal" / note_file, ignored) &&
       files::file_size(member / database_file, ignored) % 512 == 32) {
     return member / database_file;
-  }
-  for (const auto& file :
-       files::directory_iterator(files::path(member_directory) / database_file, ignored)) {
-    if (file.path().filename() != note_file) {
-      return file.path();
-    }
   }
   return "";
 }
@@ -93,16 +81,10 @@ void fence(DataDirectory& directory) {
       files::remove(directory.real_path_of(fenced_database_file));
       files::create_hard_link(database, directory.real_path_of(fenced_database_file));
       sync(snap);
-    } else if (has_old_fence(snap.parent_path()) && !files::is_symlink(database)) {
-      files::remove(database / note_file);  // A copy has followed the link.
-      files::remove(database);
     }
     if (!is_fence(database)) {
       files::remove(snap / "db.new");
       directory.replace(database_file, fence_text());
-      std::error_code ignored;  // A file that the operator has put there stays.
-      files::remove(snap / old_link_target / note_file, ignored);
-      files::remove(snap / old_link_target, ignored);
     }
     sync(snap);
     sync(snap.parent_path());
@@ -115,7 +97,6 @@ void fence(DataDirectory& directory) {
   }
 }
 
-// Without -T, mv would move the database into an old fence.
 std::string unfence_command(const std::string& member_directory) {
   return fmt::format(
       "mv -T {0}/{1} {0}/{2}", member_directory, fenced_database_file, database_file);

@@ -7,8 +7,7 @@
 
 // The fence keeps etcd from serving an empty or outdated store from a directory that graftd uses.
 // In the place of etcd's database is a text file, so etcd exits when it starts. Launchers evict a
-// member unless `snap/db` is a regular file and `wal` is a directory, so both always exist. In
-// format 1, the fence was a symbolic link to a directory.
+// member unless `snap/db` is a regular file and `wal` is a directory, so both always exist.
 
 namespace graftd::store::etcd {
 
@@ -27,22 +26,17 @@ constexpr const char* fence_explanation =
 // Returns true if the file `path` is the fence or a copy of it.
 bool is_fence(const std::string& path);
 
-// Returns true if `member_directory` has the fence of format 1.
-bool has_old_fence(const std::string& member_directory);
-
-// Returns true if a fence of either format is up in `member_directory`.
+// Returns true if the fence is up in `member_directory`.
 bool has_fence(const std::string& member_directory);
 
-// Returns the path of a snapshot that has replaced the fence, or of a file that a `cp` or `mv` to
-// etcd's database has put into an old fence, or an empty string.
+// Returns the path of a snapshot that has replaced the fence, or an empty string.
 std::string find_file_in_fence(const std::string& member_directory);
 
 // Returns true if `member_directory` has a database on which etcd would start.
 bool has_unfenced_database(const std::string& member_directory);
 
-// Puts up the fence, or replaces an old one, and keeps etcd's database as `fenced_database_file`.
-// Durable on return; after a crash, etcd either starts on its data or not at all. Throws
-// StoreError.
+// Puts up the fence, and keeps etcd's database as `fenced_database_file`. Durable on return; after
+// a crash, etcd either starts on its data or not at all. Throws StoreError.
 void fence(DataDirectory& directory);
 
 // Returns the shell command with which an operator takes the fence down.

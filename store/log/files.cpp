@@ -407,8 +407,8 @@ void write_identity_file(DataDirectory& directory, VerifiedLog& log, bool clean_
 
 namespace {
 
-std::string identity_file_header(std::int64_t format) {
-  return fmt::format("{}{}; do not edit\n", format_prefix, format);
+std::string identity_file_header() {
+  return fmt::format("{}{}; do not edit\n", format_prefix, format_version);
 }
 
 std::optional<std::uint64_t> parse_uint64(std::string_view text) {
@@ -438,7 +438,7 @@ std::string encode_identity_file(const IdentityFile& identity_file) {
   const raft::Identity& identity = identity_file.identity;
   ensure((identity.cluster.text + identity.node.text).find('\n') == std::string::npos,
          "cluster and node IDs contain no newline");
-  std::string text = identity_file_header(format_version);
+  std::string text = identity_file_header();
   text += fmt::format("cluster {}\n", identity.cluster.text);
   text += fmt::format("node {}\n", identity.node.text);
   text += fmt::format("directory {}\n", identity.storage_id.value);
@@ -455,7 +455,7 @@ std::string encode_identity_file(const IdentityFile& identity_file) {
 
 std::optional<IdentityFile> decode_identity_file(std::string_view bytes) {
   const std::string_view header = bytes.substr(0, bytes.find('\n') + 1);
-  if (header != identity_file_header(1) && header != identity_file_header(format_version)) {
+  if (header != identity_file_header()) {
     return std::nullopt;
   }
   std::string_view input = bytes.substr(header.size());

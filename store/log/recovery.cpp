@@ -87,7 +87,7 @@ void check_format(Database& database) {
     throw CorruptionError("it is not a graftd log database");
   }
   const std::int64_t format = database.query_integer("PRAGMA user_version");
-  if (!is_readable_format(format) || read_schema(database) != expected_schema()) {
+  if (format != format_version || read_schema(database) != expected_schema()) {
     throw CorruptionError("its schema is not that of a graftd log database");
   }
 }

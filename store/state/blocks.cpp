@@ -15,7 +15,7 @@ namespace {
 // The garbage of consecutive versions shares one BlockUsage::FutureGarbage up to this size.
 constexpr std::uint64_t future_garbage_step = 256 << 10;
 
-// Added to the size of a value if its location and hash follow. No size in format 1 has this bit.
+// Added to the size of a value if its location and hash follow.
 constexpr std::uint64_t in_file_flag = std::uint64_t{1} << 32;
 
 Digest checksum_of_keys(const Block& block) {

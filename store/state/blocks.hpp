@@ -16,7 +16,7 @@
 // order. They are batched into blocks because a row for each would waste up to half of each page
 // and cost more CPU time than the rest of a small put. The keys of a block are stored before its
 // values, so that garbage collection (garbage_collector.hpp) can read them alone. Large values are
-// in files (value_files.hpp), except in blocks of format 1.
+// in files (value_files.hpp).
 
 namespace graftd::store::state {
 
@@ -32,7 +32,7 @@ struct Block {
   Revision oldest{};         // The lowest revision of the block's versions.
   Digest values_checksum{};  // Combines the hashes of `values`, in order.
   std::string keys{};        // Each version as a BlockEntry.
-  std::string values{};      // The values that are not in files, and from format 2 on their hashes.
+  std::string values{};      // The values that are not in files, and then their hashes.
 };
 
 // A version, and where its value is if that is in a file.

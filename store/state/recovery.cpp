@@ -72,21 +72,16 @@ BlockBatch read_block_batch(Statement& query, std::uint64_t generation) {
 // Verifies the large values of a block, and keeps none of them in memory.
 void verify_values(VerifiedState& state, BlockId block, std::vector<StoredVersion>& versions) {
   std::vector<kv::Value> copies;
-  bool is_outdated = false;
   for (StoredVersion& version : versions) {
-    kv::Value& value = version.versioned.value;
+    const kv::Value& value = version.versioned.value;
     if (version.location) {
       state.files.adopt(block, *version.location, value);
     }
     if (!value.is_loaded()) {
       copies.push_back(value);
     } else if (value.is_large()) {
-      value = values::unplaced_value(value.size(), value.content_hash());
-      is_outdated = true;
+      throw EarlierFormatError("state.db");  // See reject_earlier_layout() for when this happens.
     }
-  }
-  if (is_outdated) {
-    state.outdated_blocks.push_back(block.number);
   }
   try {
     values::load_all(copies);
@@ -222,25 +217,6 @@ void check_origin(const DataDirectory& directory,
   }
 }
 
-// The last blocks go first, because SQLite can then shorten the file without moving many pages.
-void upgrade_blocks(VerifiedState& state) {
-  constexpr std::uint64_t transaction_bytes = 8 << 20;
-  const ScopedBulkWrite bulk_write;
-  for (std::vector<std::uint64_t>& blocks = state.outdated_blocks; !blocks.empty();) {
-    Transaction transaction(state.database);
-    for (std::uint64_t bytes = 0; bytes < transaction_bytes && !blocks.empty(); blocks.pop_back()) {
-      const BlockId id{state.row.generation, blocks.back()};
-      const std::vector<StoredVersion> versions = read_versions(state.statements, id);
-      write_block(state.statements.update_block, state.files, id, versions);
-      bytes += block_bytes + kv::stored_bytes(versions.back());
-    }
-    state.files.commit(transaction);
-    while (state.database.query_integer("PRAGMA freelist_count") > 0) {
-      state.database.execute("PRAGMA incremental_vacuum(512)");
-    }
-  }
-}
-
 }  // namespace
 
 void check_format(Database& database) {
@@ -248,7 +224,7 @@ void check_format(Database& database) {
     throw CorruptionError("it is not a graftd state database");
   }
   const std::int64_t format = database.query_integer("PRAGMA user_version");
-  if (!is_readable_format(format) || log::read_schema(database) != expected_schema()) {
+  if (format != format_version || log::read_schema(database) != expected_schema()) {
     throw CorruptionError("its schema is not that of a graftd state database");
   }
 }
@@ -316,29 +292,6 @@ std::unique_ptr<VerifiedState> open_and_verify_state(DataDirectory& directory,
       },
       [&](const std::string& problem) { throw_corruption(directory, problem); });
   return state;
-}
-
-std::unique_ptr<VerifiedState> open_and_upgrade_state(DataDirectory& directory,
-                                                      const raft::Identity& identity,
-                                                      Position log_base,
-                                                      std::uint64_t memory_max) {
-  auto state = open_and_verify_state(directory, identity, log_base, memory_max);
-  state->files.delete_orphans();
-  if (state->outdated_blocks.empty()) {
-    return state;
-  }
-  try {
-    state->state_machine = {};
-    upgrade_blocks(*state);
-  } catch (const std::runtime_error& error) {
-    throw NoSpaceError(fmt::format(
-        "cannot upgrade {} to the current format: {}; no data is lost, so make sure that "
-        "the disk works and has 64 MiB free, and try again",
-        directory.path_of("state.db"),
-        error.what()));
-  }
-  state.reset();
-  return open_and_upgrade_state(directory, identity, log_base, memory_max);
 }
 
 std::optional<MembersFile> read_members_file(const DataDirectory& directory, StorageId owner) {

@@ -35,8 +35,6 @@ struct VerifiedState {
   kv::Sessions sessions;
   kv::Leases leases;  // Used only during loading, then moved into `state_machine`.
   BlockUsage usage;
-  // The blocks of format 1 that contain large values. Those values cannot be loaded.
-  std::vector<std::uint64_t> outdated_blocks;
   // The first value that cannot be loaded, and why. Empty if all are intact.
   std::string damaged_key;
   std::string value_damage;
@@ -63,15 +61,7 @@ SnapshotRow read_snapshot_row(Statement& query);
 std::unique_ptr<VerifiedState> open_and_verify_state(DataDirectory& directory,
                                                      const raft::Identity& identity,
                                                      Position log_base,
-                                                     std::uint64_t memory_max);
-
-// Like open_and_verify_state(), and then deletes unreferenced value files and moves the large
-// values of format 1 to files. That proceeds in small transactions, so it needs little free space
-// and continues after a crash.
-std::unique_ptr<VerifiedState> open_and_upgrade_state(DataDirectory& directory,
-                                                      const raft::Identity& identity,
-                                                      Position log_base,
-                                                      std::uint64_t memory_max = UINT64_MAX);
+                                                     std::uint64_t memory_max = UINT64_MAX);
 
 // The file `members` has a second copy of what a member needs to vote while state.db is unreadable.
 // It is written before a snapshot that changes it.

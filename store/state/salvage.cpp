@@ -405,7 +405,7 @@ kv::Snapshot read_snapshot(DataDirectory& directory) {
     throw StoreError(
         fmt::format("{} cannot be read: {}", directory.path_of("state.db"), error.what()));
   }
-  return release_snapshot(*open_and_upgrade_state(directory, owner, {}));
+  return release_snapshot(*open_and_verify_state(directory, owner, {}));
 }
 
 // In a copy of a running node, the journal may belong to another moment than state.db, and a
@@ -429,7 +429,7 @@ FinalState read_final_state(DataDirectory& directory) {
   const Position base{.index = {log.last_index.value - log.entries.size()}};
   const bool has_snapshot = directory.contains("state.db") || base.index != Index{};
   return apply_log(has_snapshot
-                       ? release_snapshot(*open_and_upgrade_state(directory, log.identity, base))
+                       ? release_snapshot(*open_and_verify_state(directory, log.identity, base))
                        : kv::Snapshot{},
                    log,
                    true,

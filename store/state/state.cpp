@@ -154,7 +154,6 @@ struct StateStore::Impl {
   void begin_incoming(bool is_rewrite);
   void remove_incoming();
   void install_incoming();
-  bool delete_stale_rows();
   bool vacuum_step(bool keeps_spare_pages);
   bool scrub(std::uint64_t bytes);
 
@@ -172,7 +171,6 @@ struct StateStore::Impl {
   std::unique_ptr<Current> current;  // Null while state.db is damaged.
   std::optional<Incoming> incoming;
   std::uint64_t bytes_since_collected = 0;  // Saved since the collector last had nothing to do.
-  bool has_stale_rows = true;
   bool is_scrubbing_values = false;
   std::chrono::steady_clock::time_point last_commit_at{};  // When the previous commit() began.
 };
@@ -258,8 +256,7 @@ bool StateStore::Impl::run_maintenance(std::uint64_t garbage_bytes_min) {
 bool StateStore::Impl::collect_garbage(std::uint64_t garbage_bytes_min) {
   const bool has_more =
       files.delete_unused_file() ||
-      (current && (delete_stale_rows() ||
-                   current->collector.step(row.metadata.revisions.compacted, garbage_bytes_min)));
+      (current && current->collector.step(row.metadata.revisions.compacted, garbage_bytes_min));
   if (!has_more) {
     bytes_since_collected = 0;
   }
@@ -432,23 +429,6 @@ void StateStore::Impl::install_incoming() {
   }
 }
 
-// Deletes some rows that a transfer in format 1 has left, and returns true if there were any.
-bool StateStore::Impl::delete_stale_rows() {
-  if (has_stale_rows) {
-    Database& database = current->database;
-    Statement(database, "DELETE FROM metadata WHERE generation < ?1 OR generation > ?1")
-        .bind(row.generation)
-        .run();
-    Statement(
-        database,
-        "DELETE FROM block WHERE rowid IN (SELECT rowid FROM block WHERE generation != ? LIMIT 64)")
-        .bind(row.generation)
-        .run();
-    has_stale_rows = database.changes() > 0;
-  }
-  return has_stale_rows;
-}
-
 bool StateStore::Impl::scrub(std::uint64_t bytes) {
   if (current == nullptr) {
     return false;
@@ -488,7 +468,8 @@ StateStore StateStore::open(DataDirectory& directory,
   if (!directory.contains("state.db") && log_base.index == Index{}) {
     create_state_database(directory, identity);
   }
-  const auto state = open_and_upgrade_state(directory, identity, log_base, memory_max);
+  const auto state = open_and_verify_state(directory, identity, log_base, memory_max);
+  state->files.delete_orphans();
   auto impl = std::make_unique<Impl>(directory, std::move(state->files), state->row);
   impl->recovered = {
       state->row.metadata, std::move(state->state_machine), std::move(state->sessions)};

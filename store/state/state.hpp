@@ -32,6 +32,7 @@
 //   blocks.hpp             the encoding of puts and deletes
 //   value_files.hpp        the files with the large values
 //   garbage_collector.hpp  removing the versions that compaction has made unreachable
+//   earlier_layout.hpp     refusing the directories of earlier builds
 //   recovery.hpp           loading and verifying the snapshot at startup
 //   scrub.hpp              verifying it again while the node runs
 //   salvage.hpp            reading the state of a stopped node, even if it is damaged

@@ -9,8 +9,7 @@
 
 // The schema of state.db and the functions that write its rows. See docs/internals/storage.md.
 //
-// Every row belongs to a generation. Only the generation named in the `snapshot` row is valid; the
-// others were left by format 1, which received snapshots into the same file.
+// Every row belongs to a generation. Only the generation named in the `snapshot` row is valid.
 
 namespace graftd::store::state {
 

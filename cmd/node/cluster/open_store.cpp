@@ -455,12 +455,9 @@ Record read_record(const store::DataDirectory& directory) {
   if (!record) {
     throw store::StoreError(directory.path_of(record_file) + " is damaged" + store::damage_advice);
   }
-  // A copy of only etcd's part of the directory has the fence and no record. A record of format 1
-  // does not tell whether the node has served.
-  const bool has_had_store =
-      record->stage == Record::Stage::restored ||
-      (!bytes && store::etcd::has_fence(directory.path())) ||
-      (record->stage == Record::Stage::ordinary && store::etcd::has_old_fence(directory.path()));
+  // A copy of only etcd's part of the directory has the fence and no record.
+  const bool has_had_store = record->stage == Record::Stage::restored ||
+                             (!bytes && store::etcd::has_fence(directory.path()));
   return has_had_store && !store::log::LogStore::exists(directory)
              ? Record{.has_seen_cluster = true}
              : *record;

@@ -700,14 +700,6 @@ def data_of_both(cluster):
     return Advice(member)
 
 
-def database_copied_into_an_old_fence(cluster):
-    member = converted(cluster).member.halt()
-    member.database.unlink()
-    member.database.mkdir()
-    shutil.copy(cluster.backup, member.database)
-    return Advice(member.boot())
-
-
 def backup_copied_over_the_fence(cluster):
     member = converted(cluster).member.halt()
     shutil.copy(cluster.backup, member.database)

@@ -144,8 +144,6 @@ REMEDIES = [
     Row("the data of both etcd and graftd", when.data_of_both, do.move_file_out, do.keep_etcd_data, only=DROP_IN),
     Row("which may be newer than graftd's data", when.in_export(when.data_of_both), do.move_database_and_export,
         do.snapshot_with_etcd, only=DROP_IN),
-    Row("was put in the place of etcd's database", when.database_copied_into_an_old_fence, do.move_file_out,
-        do.restore_misplaced_file, only=DROP_IN),
     Row("was put in the place of etcd's database", when.backup_copied_over_the_fence, do.move_file_out,
         do.restore_misplaced_file, only=DROP_IN),
     Row("it has two databases of etcd", when.database_copied_over_the_fence, do.run_command, only=DROP_IN),
@@ -213,6 +211,8 @@ NOT_REMEDIES = {
         "cmd/etcd/settings.cpp", "cmd/etcd: remove these flags", "cmd/etcd: remove the variable",
         "cmd/node: can impersonate this node", "cmd/node: from -listen-client", "cmd/node: -insecure accepts",
         "cmd/node/preflight/preflight.cpp: replace the file", "net/grpc: the Origin header"],
+    "The advice needs the binary of an earlier commit, with which the suite `upgrade` follows it.": [
+        "store/data_directory.cpp: from before commit 75998533"],
     "A test tool speaks of its own faults and keys.": [
         "cmd/chaos/", "viz/sim/", "cmd/client/bench.cpp", "net/rest/chaos.cpp"],
     "The caller is asked to make its own request smaller.": [

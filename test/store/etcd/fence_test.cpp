@@ -87,20 +87,6 @@ TEST_CASE("a directory that etcd has never used is fenced too") {
   CHECK_FALSE(directory.contains(fenced_database_file));
 }
 
-TEST_CASE("the fence of format 1 is replaced, and etcd's database stays") {
-  const std::string target = "used-by-graftd";
-  EtcdMember member;
-  std::filesystem::rename(member.database, member.fenced);
-  std::filesystem::create_directory(member.directory.path_of("snap/" + target));
-  SUBCASE("as a link") { std::filesystem::create_directory_symlink(target, member.database); }
-  SUBCASE("as a directory") { std::filesystem::create_directory(member.database); }
-  test::write_file_bytes(member.database + "/README", "Keep this.");
-  fence(member.directory);
-  CHECK(is_fence(member.database));
-  CHECK_FALSE(member.directory.contains("snap/" + target));
-  member.check_data_is_kept();
-}
-
 TEST_CASE("a fence that fails leaves etcd's database in place") {
   for (const char* obstacle : {"snap/db.etcd/file", "snap/db.new/file"}) {
     EtcdMember member;
