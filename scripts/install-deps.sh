@@ -39,7 +39,7 @@ for group in "$@"; do
     lint) required+=(python3:python3 perl:perl git:git clang-format-19:clang-format-19) ;;
     e2e)
       required+=(python3:python3 curl:curl iproute2:tc nftables:nft procps:ps openssl:openssl nodejs:node
-        npm:npm chromium:chromium zopfli:zopfli)  # The previous release needs zopfli.
+        npm:npm chromium:chromium)
       optional+=(zsh:zsh fish:fish mandoc:mandoc sslscan:sslscan tcpdump:tcpdump etcd-server:etcd
         etcd-client:etcdctl faketime:faketime strace:strace)
       ;;

@@ -1,20 +1,18 @@
-"""Tests a rolling upgrade from the previous release to this version under load, and that a downgrade is refused.
+"""Tests a rolling upgrade from the previous release to this version under load, and a rolling downgrade.
 
 GRAFTD_BEFORE names the binary of the previous release, which scripts/with-previous-release.sh builds.
 Without it, the test is a rolling restart of this version, which keeps the test itself working.
 """
 
-import itertools
 import json
 import os
-import shutil
+import subprocess
+import tarfile
 import threading
 import time
 import unittest
 
-from dropin.etcd_cluster import require_program
-from harness import Cluster, Connection, SmallDisk, graftd, request, serial, wait_until
-from migration.swap_cluster import fingerprint
+from harness import REPOSITORY, Cluster, Connection, graftd, request, run_graftd, serial, wait_until
 
 PREVIOUS_RELEASE = os.environ.get("GRAFTD_BEFORE") or graftd()
 WRITES_PER_S = 200
@@ -79,17 +77,6 @@ class UpgradeTest(unittest.TestCase):
             cluster.wait_leader()
             wait_until(f"catch-up of {node}", lambda node=node: self.is_caught_up(cluster, node))
 
-    def refuse_downgrade(self, cluster, node):
-        for stop in (node.terminate, node.kill):
-            stop()
-            before = fingerprint(node.directory)
-            node.program = PREVIOUS_RELEASE
-            self.assertEqual(node.start().process.wait(15), 1)
-            self.assertEqual(fingerprint(node.directory), before)
-            node.program = graftd()
-            node.start()
-            wait_until(f"catch-up of {node}", lambda: self.is_caught_up(cluster, node))
-
     @staticmethod
     def is_caught_up(cluster, node):
         statuses = [each.status() for each in cluster.nodes]
@@ -107,7 +94,7 @@ class UpgradeTest(unittest.TestCase):
         connection.close()
         return lost
 
-    def test_a_rolling_upgrade_and_a_refused_downgrade_lose_no_write(self):
+    def test_a_rolling_upgrade_and_a_downgrade_lose_no_write(self):
         with Cluster(flags=FREQUENT_SNAPSHOTS) as cluster:
             for node in cluster.nodes:
                 node.program = PREVIOUS_RELEASE
@@ -116,7 +103,7 @@ class UpgradeTest(unittest.TestCase):
                 time.sleep(1)
                 self.rolling_restart(cluster, graftd())
                 if PREVIOUS_RELEASE != graftd():
-                    self.refuse_downgrade(cluster, cluster.nodes[0])
+                    self.rolling_restart(cluster, PREVIOUS_RELEASE)
                 self.rolling_restart(cluster, graftd())
                 wait_until("500 acknowledged writes", lambda: len(writers.acknowledged) > 500)
             print(f"  {len(writers.acknowledged)} writes; the longest gap {writers.longest_gap():.2f} s")
@@ -131,49 +118,20 @@ class UpgradeTest(unittest.TestCase):
 
 
 @unittest.skipIf(PREVIOUS_RELEASE == graftd(), "needs GRAFTD_BEFORE")
-class InterruptedUpgrade(unittest.TestCase):
-    VALUES = {f"k{number}": str(number).ljust(number % 2 * 200_000) for number in range(100)}
-
-    def setUp(self):
-        self.cluster = self.enterContext(Cluster(1, (*FREQUENT_SNAPSHOTS, "-trailing-logs", "1")))
-        self.node = node = self.cluster.nodes[0]
-        self.disk = self.enterContext(SmallDisk(node.directory, 400 << 20))
-        node.program = PREVIOUS_RELEASE
-        self.cluster.start()
-        for key, value in self.VALUES.items():
-            node.put(key, value)
-        wait_until("a snapshot", lambda: node.status()["snapshot_index"] == node.status()["last_index"])
-        node.terminate()
-        node.program = graftd()
-
-    def assert_upgrades(self):
-        self.cluster.start()
-        self.assertEqual(UpgradeTest.lost_keys(self.node, self.VALUES), [])
-        self.node.kill()
-        self.assertLess(self.disk.bytes_in("member/values-*"), 20 << 20)
-
-    def test_it_survives_a_kill_at_every_fsync(self):
-        node, command = self.node, self.node.command
-        original = shutil.copytree(node.data_file(""), node.directory + ".original")
-        for call in itertools.count(1):
-            node.command = lambda *extra, call=call: [
-                require_program("strace"), "-D", "-f", "-o", os.devnull, "--trace=fsync,fdatasync",
-                f"--inject=fsync,fdatasync:signal=KILL:when={call}", *command(*extra)]
-            node.start()
-            wait_until("the start or the kill", lambda: not node.alive() or node.is_leader())
-            if node.alive():
-                return self.assertGreater(call, 15)
-            node.command = command
-            self.assert_upgrades()
-            shutil.rmtree(node.data_file(""))
-            shutil.copytree(original, node.data_file(""))
-
-    def test_it_continues_with_the_space_that_it_requests(self):
-        self.disk.fill(6 << 20)
-        self.assertEqual(self.node.start().process.wait(15), 1)
-        self.assertIn("has 64 MiB free", self.node.stderr())
-        self.disk.fill(64 << 20)
-        self.assert_upgrades()
+class RefusedFormat(unittest.TestCase):
+    def test_the_advice_to_export_with_commit_75998533_keeps_the_data(self):
+        with Cluster(1, secure=True) as cluster:
+            node = cluster.nodes[0]
+            old = os.path.join(cluster.directory, "old")
+            backup = os.path.join(cluster.directory, "backup")
+            with tarfile.open(os.path.join(REPOSITORY, "test/fixtures/formats/refused/node0.tar.xz")) as archive:
+                archive.extractall(old)
+            subprocess.run([PREVIOUS_RELEASE, "export", os.path.join(old, node.id), backup], check=True,
+                           stdout=subprocess.DEVNULL)
+            run_graftd("restore", "-id", node.id, backup, node.directory).check_returncode()
+            cluster.start()
+            for prefix in ("snapshot", "log"):
+                self.assertEqual(node.get(f"{prefix}/a").json(), {f"{prefix}/a": "2"})
 
 
 if __name__ == "__main__":
