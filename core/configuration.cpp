@@ -222,13 +222,29 @@ void write_member(ByteWriter& out, const Member& member) {
   const bool has_min_incarnation = member.min_incarnation != Incarnation{};
   const bool has_id_or_urls =
       member.member_id != 0 || !member.peer_urls.empty() || !member.client_urls.empty();
-  out.byte(static_cast<std::uint8_t>((member.auto_promote ? auto_promote_flag : 0) |
-                                     (has_min_incarnation ? min_incarnation_flag : 0) |
-                                     (member.quota_bytes != 0 ? quota_flag : 0) |
-                                     (member.strict_quota_bytes != 0 ? strict_quota_flag : 0) |
-                                     (member.disk_quota_bytes != 0 ? disk_quota_flag : 0) |
-                                     (member.added_as_voter ? added_as_voter_flag : 0) |
-                                     (has_id_or_urls ? id_and_urls_flag : 0)));
+  std::uint8_t flags = 0;
+  if (member.auto_promote) {
+    flags |= auto_promote_flag;
+  }
+  if (has_min_incarnation) {
+    flags |= min_incarnation_flag;
+  }
+  if (member.quota_bytes != 0) {
+    flags |= quota_flag;
+  }
+  if (member.strict_quota_bytes != 0) {
+    flags |= strict_quota_flag;
+  }
+  if (member.disk_quota_bytes != 0) {
+    flags |= disk_quota_flag;
+  }
+  if (member.added_as_voter) {
+    flags |= added_as_voter_flag;
+  }
+  if (has_id_or_urls) {
+    flags |= id_and_urls_flag;
+  }
+  out.byte(flags);
   out.text(member.raft_address);
   out.text(member.http_address);
   out.varint(member.storage_id.value);

@@ -27,6 +27,16 @@ struct Character {
   bool valid = false;
 };
 
+std::size_t utf8_sequence_size(char32_t lead) {
+  if (lead >= 0xf0) {
+    return 4;
+  }
+  if (lead >= 0xe0) {
+    return 3;
+  }
+  return 2;
+}
+
 // Decodes the first character of `text`, which must not be empty. Overlong forms, surrogates and
 // code points above U+10FFFF are invalid (RFC 3629).
 Character first_character(std::string_view text) {
@@ -37,7 +47,7 @@ Character first_character(std::string_view text) {
   if (lead < 0x80) {
     return {lead, 1, true};
   }
-  const std::size_t size = lead >= 0xf0 ? 4 : lead >= 0xe0 ? 3 : 2;
+  const std::size_t size = utf8_sequence_size(lead);
   if (lead < 0xc2 || lead > 0xf4 || text.size() < size) {
     return {};
   }

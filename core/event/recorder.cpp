@@ -37,9 +37,10 @@ std::uint64_t Recorder::record(Context& ctx, Body&& body, std::string_view file,
     ctx.events.reserve(initial_event_capacity);
   }
   ctx.events.emplace_back(InPlace{[&] {
+    ++seq_;
     return Event{.node = node_,
                  .incarnation = incarnation_,
-                 .seq = ++seq_,
+                 .seq = seq_,
                  .hlc = advance_clock(ctx.now.wall),
                  .time = ctx.now,
                  .term = term_,
@@ -76,8 +77,10 @@ bool Recorder::merge_clock(Hlc remote, WallInstant wall) {
 
 std::string Recorder::format_message_id(const NodeId& from, MessageId id) const {
   std::string text = from.text;
-  append_number(text += '.', id.incarnation.value);
-  append_number(text += '.', id.number);
+  text += '.';
+  append_number(text, id.incarnation.value);
+  text += '.';
+  append_number(text, id.number);
   return text;
 }
 

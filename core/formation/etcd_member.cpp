@@ -46,9 +46,10 @@ const Report* find_best_log(const EtcdLog& own, const std::vector<Report>& repor
     return best->etcd->members.contains(log.member_id) &&
            (votes || has_voter(*best->etcd, log.member_id)) && rank(log) > rank(*best->etcd);
   };
-  for (auto next = reports.end();
-       (next = std::ranges::find_if(reports, is_better)) != reports.end();) {
+  auto next = std::ranges::find_if(reports, is_better);
+  while (next != reports.end()) {
     best = &*next;
+    next = std::ranges::find_if(reports, is_better);
   }
   return best;
 }
@@ -180,9 +181,9 @@ Decision Formation::decide_as_etcd_member(Instant now, const View& view, const R
     };
     const bool is_left =
         !other.is_established && std::ranges::count(record_.outlived, other.cluster) > 0;
-    cluster = !other.configuration.members.empty() && !is_left && rank(other) > rank(cluster)
-                  ? other
-                  : cluster;
+    if (!other.configuration.members.empty() && !is_left && rank(other) > rank(cluster)) {
+      cluster = other;
+    }
   }
   register_etcd_member(own, etcd_members_);
   register_etcd_member(own, cluster.configuration.unstarted);
@@ -229,9 +230,12 @@ Decision Formation::force_conversion(const View& view, const Reports& reports) c
     better.clear();
   }
   std::ranges::stable_sort(better, std::greater(), end_of_log);
-  const Rule next = !is_fenced(view)            ? Rule::fence
-                    : view.cluster.text.empty() ? Rule::convert
-                                                : Rule::make_room;
+  Rule next = Rule::make_room;
+  if (!is_fenced(view)) {
+    next = Rule::fence;
+  } else if (view.cluster.text.empty()) {
+    next = Rule::convert;
+  }
   return check_force(reports, better)
       .value_or(Decision{own.is_convertible ? next : Rule::inconvertible});
 }
@@ -260,11 +264,13 @@ Decision Formation::enter_converted(const View& view, const Report& cluster) con
   if (!is_voter) {
     return enter(view, cluster);
   }
-  return {.rule = lists_store(members, view)  ? Rule::joined
-                  : view.cluster.text.empty() ? Rule::prepare
-                                              : Rule::make_room,
-          .evidence = cluster,
-          .storage_id = namesake->storage_id};
+  Rule rule = Rule::make_room;
+  if (lists_store(members, view)) {
+    rule = Rule::joined;
+  } else if (view.cluster.text.empty()) {
+    rule = Rule::prepare;
+  }
+  return {.rule = rule, .evidence = cluster, .storage_id = namesake->storage_id};
 }
 
 // Leases and users have no history, so they can be compared only where two logs end alike.
@@ -317,7 +323,9 @@ Decision Formation::compare_logs(Instant now,
   const auto is_final = [](const Report& other) {
     return other.etcd->is_fenced || other.etcd->is_restored;
   };
-  hopeful_at_ = find_missing(log, reports, is_abandoned, any).empty() ? now : hopeful_at_;
+  if (find_missing(log, reports, is_abandoned, any).empty()) {
+    hopeful_at_ = now;
+  }
   const bool is_majority_enough = now - hopeful_at_ > settings_.join_timeout &&
                                   find_missing(log, reports, any, is_final).empty();
   const auto await = [&](auto is_ready) {

@@ -59,7 +59,9 @@ Survey Formation::begin_survey(Instant now, const View& view) {
     searching_since_ = hopeful_at_ = now;
   }
   if (view.etcd) {
-    etcd_members_ = etcd_members_.empty() ? view.etcd->members : etcd_members_;
+    if (etcd_members_.empty()) {
+      etcd_members_ = view.etcd->members;
+    }
     std::vector<Endpoint> endpoints = update_etcd_peers(*view.etcd);
     std::ranges::copy(own_endpoints(), std::back_inserter(endpoints));
     return {.endpoints = endpoints, .timeout = survey_timeout};
@@ -88,13 +90,15 @@ Survey Formation::begin_survey(Instant now, const View& view) {
   std::ranges::copy(dialers_, std::back_inserter(endpoints));
   std::set<Endpoint> distinct(endpoints.begin(), endpoints.end());
   distinct.erase({""});
+  const std::string call_back = view.is_running && prefers_name() ? settings_.peer_address : "";
+  const Duration timeout = is_starting && last_rule_ == Rule::listen && !settings_.force
+                               ? start_survey_timeout
+                               : survey_timeout;
   return {.endpoints = {distinct.begin(), distinct.end()},
           .query = {.entry_index = view.disputed_entry.value_or(Position{}).index,
                     .cluster = view.cluster,
-                    .call_back = view.is_running && prefers_name() ? settings_.peer_address : ""},
-          .timeout = is_starting && last_rule_ == Rule::listen && !settings_.force
-                         ? start_survey_timeout
-                         : survey_timeout};
+                    .call_back = call_back},
+          .timeout = timeout};
 }
 
 // While it catches up, a node passes through configurations from before it was added.
@@ -168,7 +172,8 @@ Decision Formation::confirm(Instant now, Decision decision) {
     }
     return decision;
   }
-  if (std::exchange(suspected_rule_, decision.rule) != decision.rule) {
+  if (suspected_rule_ != decision.rule) {
+    suspected_rule_ = decision.rule;
     suspected_since_ = now;
   }
   if (now - suspected_since_ < confirmation_period) {

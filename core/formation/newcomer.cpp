@@ -41,10 +41,10 @@ std::string choose_candidate(const Report& own, const std::vector<Report>& repor
 Decision Formation::decide_as_newcomer(Instant now, const View& view, const Reports& reports) {
   if (last_rule_ == Rule::join) {
     const Report response = reports.empty() ? Report{} : reports.front();
-    return {response.has_joined                ? Rule::joined
-            : !response.join_rejection.empty() ? Rule::rejected
-                                               : Rule::await_join,
-            response};
+    if (response.has_joined) {
+      return {Rule::joined, response};
+    }
+    return {response.join_rejection.empty() ? Rule::await_join : Rule::rejected, response};
   }
   update_rivals(reports);
   const Report* cluster = choose_cluster(view, reports);

@@ -12,8 +12,14 @@ constexpr unsigned guard_has_owner = 2;
 void write_guard(ByteWriter& out, const AuthGuard& guard) {
   out.varint(guard.auth_revision.value);
   const bool has_owner = guard.owner != OwnerId{};
-  out.byte(static_cast<std::uint8_t>((guard.lease_key_ranges ? guard_has_ranges : 0U) |
-                                     (has_owner ? guard_has_owner : 0U)));
+  unsigned flags = 0;
+  if (guard.lease_key_ranges) {
+    flags |= guard_has_ranges;
+  }
+  if (has_owner) {
+    flags |= guard_has_owner;
+  }
+  out.byte(static_cast<std::uint8_t>(flags));
   if (has_owner) {
     out.fixed64(guard.owner.value);
   }

@@ -29,7 +29,9 @@ std::variant<Revision, Error> find_revision_at(const StateMachine& store, WallIn
     return found;
   }
   Revision oldest = std::max(found, compacted);
-  oldest = stamps.of(oldest).is_known() ? oldest : oldest.next();
+  if (!stamps.of(oldest).is_known()) {
+    oldest = oldest.next();
+  }
   const Stamp& stamp = stamps.of(oldest);
   return Error{ErrorCode::compacted,
                "the history does not go back to " + format_rfc3339_us(time) +
@@ -87,10 +89,12 @@ bool ChangesRead::advance(const StateMachine& store, WorkBudget& work, ResultBud
     }
     work.charge_scans(2);
     // The changes of a single key are linked, so the revisions between them can be skipped.
-    const Revision previous =
-        !is_single    ? next_
-        : begin < end ? history.changes()[begin].previous_revision
-                      : history.last_change_revision(range.from, store.keys().find(range.from));
+    Revision previous = next_;
+    if (is_single) {
+      previous = begin < end
+                     ? history.changes()[begin].previous_revision
+                     : history.last_change_revision(range.from, store.keys().find(range.from));
+    }
     next_ = std::min(next_.prev(), previous);
     skipped_ = 0;
   }
@@ -124,7 +128,9 @@ bool UsageRead::advance(const StateMachine& store, WorkBudget& work, ResultBudge
     if (!range_.contains(key) || totals_.has_enough()) {
       break;
     }
-    if (std::exchange(started_key_, std::nullopt) != key) {
+    const bool is_started = started_key_ == key;
+    started_key_.reset();
+    if (!is_started) {
       start_key(store, key, is_deleted ? nullptr : &item->versioned);
       work.charge_scans(3 + key.size() / 512);
     }
@@ -132,7 +138,11 @@ bool UsageRead::advance(const StateMachine& store, WorkBudget& work, ResultBudge
       started_key_ = key;
       return false;
     }
-    is_deleted ? void(++tombstone) : cursor.advance();
+    if (is_deleted) {
+      ++tombstone;
+    } else {
+      cursor.advance();
+    }
   }
   totals_.finish();
   return true;
@@ -156,13 +166,17 @@ bool UsageRead::add_history(const StateMachine& store, std::string_view key, Wor
     work.charge_lookup();
     std::size_t index = history.index_of(next_change_, key);
     next_change_ = history.changes()[index].previous_revision;
-    do {
+    while (true) {
       const KeyChange& change = history.changes()[index];
       const auto old_bytes =
           change.old_value ? std::optional(change.old_value->value.size()) : std::nullopt;
       totals_.segment().history_bytes +=
           counted_bytes(store, Quota::change_cost(key.size(), old_bytes, change.deleted));
-    } while (history.has_repeat_change(index++));
+      if (!history.has_repeat_change(index)) {
+        break;
+      }
+      ++index;
+    }
   }
   return !work.is_spent();
 }

@@ -63,14 +63,17 @@ void Leases::update(LeaseId id, Edit edit) {
 
 std::optional<bool> Leases::scrub(std::size_t count) {
   for (auto next = leases_.upper_bound(last_scrubbed_); next != leases_.end(); ++next) {
-    if (count-- == 0) {
+    if (count == 0) {
       return std::nullopt;
     }
+    --count;
     last_scrubbed_ = next->first;
     scrubbed_digest_ += digest_of_record(last_scrubbed_);
   }
   last_scrubbed_ = {};
-  return std::exchange(scrubbed_digest_, 0) + digest_of_record({}) == digest_;
+  const bool is_intact = scrubbed_digest_ + digest_of_record({}) == digest_;
+  scrubbed_digest_ = 0;
+  return is_intact;
 }
 
 Digest Leases::digest_of(LeaseId id, std::string_view bytes) {
@@ -110,7 +113,9 @@ void Leases::revoke(LeaseId id) {
   const auto found = leases_.find(id);
   ensure(found != leases_.end() && found->second.keys.empty(),
          "a revoked lease exists and has no keys left");
-  if (--count_by_owner_[found->second.owner] == 0) {
+  auto& owned = count_by_owner_[found->second.owner];
+  --owned;
+  if (owned == 0) {
     count_by_owner_.erase(found->second.owner);
   }
   update(id, [&] { leases_.erase(found); });

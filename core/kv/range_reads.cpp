@@ -133,10 +133,12 @@ std::optional<WatchBatch> StateMachine::watch_events_part(const KeyRange& range,
   }
   const std::size_t first = begin + std::min<std::size_t>(resume_at, end - begin);
   const std::size_t last = std::min(end, first + watch_part_events_max);
-  WatchBatch part{.events = {},
-                  .next_revision = last == end ? revision.next() : revision,
-                  .is_part = true,
-                  .resume_at = last == end ? 0 : last - begin};
+  WatchBatch part{.events = {}, .next_revision = revision, .is_part = true, .resume_at = 0};
+  if (last == end) {
+    part.next_revision = revision.next();
+  } else {
+    part.resume_at = last - begin;
+  }
   part.events.reserve(last - first);
   for (std::size_t index = first; index < last; ++index) {
     part.events.push_back(make_watch_event(index, prev_kv));

@@ -69,7 +69,8 @@ void KeyCount::start(const StateMachine& store, WorkBudget& work) {
 }
 
 bool KeyCount::advance(const StateMachine& store, WorkBudget& work) {
-  if (!std::exchange(is_started_, true)) {
+  if (!is_started_) {
+    is_started_ = true;
     start(store, work);
   }
   if (scan_) {
@@ -96,16 +97,19 @@ bool KeyCount::advance(const StateMachine& store, WorkBudget& work) {
 bool RangeRead::advance_hash(const StateMachine& store, WorkBudget& work) {
   const auto verify_batch = [&] {
     unverified_bytes_ = 0;
-    return unverified_ == nullptr || work.load_or_yield(std::exchange(unverified_, nullptr));
+    if (unverified_ == nullptr) {
+      return true;
+    }
+    const SharedValueLoad batch = std::exchange(unverified_, nullptr);
+    return work.load_or_yield(batch);
   };
   const auto add = [&](std::string_view key, const VersionedValue& versioned) {
     work.charge_scans(2 + (key.size() + versioned.value.size()) / 128);
     digest_.value += StateMachine::digest_of_key(key, versioned).value;
     if (!versioned.value.is_loaded()) {
-      unverified_ =
-          unverified_ != nullptr
-              ? unverified_
-              : std::make_shared<ValueLoad>(ValueLoad{.values = {}, .only_verifies = true});
+      if (unverified_ == nullptr) {
+        unverified_ = std::make_shared<ValueLoad>(ValueLoad{.values = {}, .only_verifies = true});
+      }
       unverified_bytes_ += unverified_->values.emplace_back(versioned.value).size();
     }
     if (unverified_bytes_ >= 4 * load_batch_bytes) {
@@ -183,7 +187,9 @@ bool ComparisonRead::visit(std::string_view key,
       must_load ? std::min<std::uint64_t>(loadable_bytes, std::max<std::size_t>(bytes, 4096)) : 0;
   result_ = must_load ? loadable_bytes > 0 : satisfies(&versioned, *comparison_);
   if (must_load && *result_) {
-    batch_ = batch_ != nullptr ? batch_ : std::make_shared<ValueLoad>();
+    if (batch_ == nullptr) {
+      batch_ = std::make_shared<ValueLoad>();
+    }
     batch_->values.push_back(value);
     batch_bytes_ += bytes;
   }
@@ -218,9 +224,12 @@ void find_unloaded_inputs(const StateMachine& store,
       continue;
     }
     for (auto cursor = store.keys().lower_bound(comparison.range.from);
-         cursor.item() != nullptr && comparison.range.contains(cursor.item()->key) &&
-         --visits_left > 0;
+         cursor.item() != nullptr && comparison.range.contains(cursor.item()->key);
          cursor.advance()) {
+      --visits_left;
+      if (visits_left <= 0) {
+        break;
+      }
       const VersionedValue& found = cursor.item()->versioned;
       add(needs_bytes(comparison, found.value) ? &found : nullptr);
     }

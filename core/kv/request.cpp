@@ -121,8 +121,14 @@ void write_join(ByteWriter& out, const JoinRequest& join) {
   out.text(join.http_address);
   out.varint(join.storage_id.value);
   out.boolean(join.stay_learner);
-  out.byte(static_cast<std::uint8_t>((join.add_only ? add_only_flag : 0) |
-                                     (join.disk_quota_bytes != 0 ? has_disk_quota_flag : 0)));
+  std::uint8_t flags = 0;
+  if (join.add_only) {
+    flags |= add_only_flag;
+  }
+  if (join.disk_quota_bytes != 0) {
+    flags |= has_disk_quota_flag;
+  }
+  out.byte(flags);
   if (join.disk_quota_bytes != 0) {
     out.varint(join.disk_quota_bytes);
   }

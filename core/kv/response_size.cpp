@@ -39,7 +39,8 @@ class ReadEstimator {
     if (!is_cut_short) {
       KeyScan(range, {revision})
           .advance(store_, work_, [&](std::string_view key, const VersionedValue& versioned) {
-            is_cut_short = options.limit != 0 && ++keys > options.limit;
+            ++keys;
+            is_cut_short = options.limit != 0 && keys > options.limit;
             bytes += is_cut_short ? 0 : approximate_bytes(key, versioned);
             return !is_cut_short;
           });

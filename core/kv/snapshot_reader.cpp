@@ -13,14 +13,15 @@ KeyVersion version_written_by(const StateMachine& store, std::size_t index) {
   const KeyChange& change = store.history().changes()[index];
   const VersionedValue* value = store.history().value_after(index, store.find(change.key));
   store.verify(change.key, value);
-  return {
-      .key = change.key,
-      .versioned =
-          value != nullptr ? *value : VersionedValue{.value = {}, .mod_revision = change.revision},
-      .deleted = change.deleted,
-      .order = change.order,
-      .replaced_bytes =
-          change.old_value ? stored_bytes(change.key.size(), change.old_value->value.size()) : 0};
+  const std::uint32_t replaced_bytes =
+      change.old_value ? stored_bytes(change.key.size(), change.old_value->value.size()) : 0;
+  return {.key = change.key,
+          .versioned = value != nullptr
+                           ? *value
+                           : VersionedValue{.value = {}, .mod_revision = change.revision},
+          .deleted = change.deleted,
+          .order = change.order,
+          .replaced_bytes = replaced_bytes};
 }
 
 }  // namespace

@@ -36,7 +36,12 @@ StateMachine::ApplyResult StateMachine::apply_plain(const Payload& payload) {
         put(revision, order++, key, value);
         changed = true;
       },
-      [&](std::string_view key) { changed = delete_key(revision, order++, key) || changed; });
+      [&](std::string_view key) {
+        if (delete_key(revision, order, key)) {
+          changed = true;
+        }
+        ++order;
+      });
   ensure(valid, "a committed entry is decodable");
   if (changed) {
     revision_ = revision;
@@ -124,6 +129,8 @@ const VersionedValue* StateMachine::find(std::string_view key) const {
 }
 
 void StateMachine::record_change(KeyChange change, const VersionedValue* written) {
+  const std::uint32_t replaced_bytes =
+      change.old_value ? stored_bytes(change.key.size(), change.old_value->value.size()) : 0;
   unsaved_.push_back(
       {.key = change.key,
        .versioned = written != nullptr
@@ -131,8 +138,7 @@ void StateMachine::record_change(KeyChange change, const VersionedValue* written
                         : VersionedValue{.value = {}, .mod_revision = change.revision},
        .deleted = change.deleted,
        .order = change.order,
-       .replaced_bytes =
-           change.old_value ? stored_bytes(change.key.size(), change.old_value->value.size()) : 0});
+       .replaced_bytes = replaced_bytes});
   unsaved_cost_ += approximate_bytes(change.key, unsaved_.back().versioned);
   if (history_.add(std::move(change), stamp_)) {
     unsaved_.back().stamp = history_.stamps().of(unsaved_.back().revision());
@@ -338,7 +344,12 @@ KeyValueMap SnapshotView::next(const StateMachine& store, std::uint64_t bytes_ma
         from_preserved ? preserved_.begin()->second : item->versioned;
     const bool is_omitted = !value || value->mod_revision >= before_;
     const std::uint64_t item_bytes = is_omitted ? 0 : approximate_bytes(key, value);
-    if (is_omitted ? ++omitted > omitted_max : bytes > 0 && bytes + item_bytes > bytes_max) {
+    if (is_omitted) {
+      ++omitted;
+      if (omitted > omitted_max) {
+        return chunk;
+      }
+    } else if (bytes > 0 && bytes + item_bytes > bytes_max) {
       return chunk;
     }
     bytes += item_bytes;

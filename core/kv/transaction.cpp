@@ -381,9 +381,13 @@ std::size_t count_open_ended(const Txn& txn) {
 }
 
 const std::string* key_written_by(const Operation& operation) {
-  const auto* put = std::get_if<PutOp>(&operation);
-  const auto* update = std::get_if<UpdateOp>(&operation);
-  return put != nullptr ? &put->key : update != nullptr ? &update->key : nullptr;
+  if (const auto* put = std::get_if<PutOp>(&operation)) {
+    return &put->key;
+  }
+  if (const auto* update = std::get_if<UpdateOp>(&operation)) {
+    return &update->key;
+  }
+  return nullptr;
 }
 
 KeyRange single_key_range(std::string_view key) {
@@ -447,7 +451,9 @@ Txn read_txn(ByteReader& in) {
 }
 
 std::uint8_t encode_flags(const CachedResult& cached) {
-  return static_cast<std::uint8_t>((cached.succeeded ? 1U : 0U) | (cached.changed ? 2U : 0U) |
+  const unsigned succeeded_bit = cached.succeeded ? 1U : 0U;
+  const unsigned changed_bit = cached.changed ? 2U : 0U;
+  return static_cast<std::uint8_t>(succeeded_bit | changed_bit |
                                    static_cast<unsigned>(cached.error) << 2U);
 }
 

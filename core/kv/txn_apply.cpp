@@ -89,9 +89,13 @@ TxnError StateMachine::validate(const std::vector<const Operation*>& operations,
             [&](const RangeOp& op) {
               const bool is_compacted =
                   op.revision != Revision{} && op.revision < history_.compacted();
-              return op.revision > revision_ ? TxnError::future_revision
-                     : is_compacted          ? TxnError::compacted
-                                             : TxnError::none;
+              if (op.revision > revision_) {
+                return TxnError::future_revision;
+              }
+              if (is_compacted) {
+                return TxnError::compacted;
+              }
+              return TxnError::none;
             },
             [](const DeleteRangeOp&) { return TxnError::none; },
             [&](const RevokeLeaseOp& op) {
@@ -267,9 +271,13 @@ TxnError TxnExecution::validate(const StateMachine& store) {
   if (deletes > 1) {
     count_repeated_visits(store);
   }
-  return has_too_many_visits(store)        ? TxnError::too_many_visits
-         : copied_bytes > copied_bytes_max ? TxnError::too_many_copies
-                                           : store.validate(operations_, guard_);
+  if (has_too_many_visits(store)) {
+    return TxnError::too_many_visits;
+  }
+  if (copied_bytes > copied_bytes_max) {
+    return TxnError::too_many_copies;
+  }
+  return store.validate(operations_, guard_);
 }
 
 void TxnExecution::prepare_writes(StateMachine& store) {
@@ -290,10 +298,11 @@ void TxnExecution::prepare_writes(StateMachine& store) {
       }
     } else if (const auto* grant = std::get_if<GrantLeaseOp>(step.operation)) {
       const LeaseId proposed = frame_.txn->new_lease_id;
-      granted_lease_ =
-          grant->id != LeaseId{}
-              ? grant->id
-              : store.unused_lease_id(proposed != LeaseId{} ? proposed : LeaseId{index_.value});
+      granted_lease_ = grant->id;
+      if (granted_lease_ == LeaseId{}) {
+        granted_lease_ =
+            store.unused_lease_id(proposed != LeaseId{} ? proposed : LeaseId{index_.value});
+      }
       store.leases_.grant(granted_lease_, grant->ttl, index_, guard_.owner);
       *step.result = GrantLeaseResult{granted_lease_, grant->ttl};
     } else if (const auto* revoke = std::get_if<RevokeLeaseOp>(step.operation)) {

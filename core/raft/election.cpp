@@ -81,7 +81,8 @@ void Raft::set_campaign_timer(Instant now) {
 // A vote request or a vote is sent only after this write, so the wait for the response starts here.
 // With a fast disk the difference does not matter.
 void Raft::on_vote_persisted(StepContext& ctx) {
-  const Duration elapsed = ctx.now.mono - *std::exchange(vote_pending_since_, std::nullopt);
+  const Duration elapsed = ctx.now.mono - *vote_pending_since_;
+  vote_pending_since_.reset();
   vote_notice_due_.reset();
   if (2 * elapsed > options_.heartbeat_interval && !is_leader() && !last_leader_contact_) {
     reset_election_timer(ctx.now.mono);

@@ -308,8 +308,12 @@ bool Raft::detect_divergence(StepContext& ctx, const NodeId& leader, const Appen
   }
   // Unless a majority has the other entry, only the leader may have been rolled back. It gets no
   // reply, and so steps down.
-  if (request.commit >= conflict &&
-      std::exchange(disputed_, std::max(commit, conflict)) == Index{}) {
+  if (request.commit < conflict) {
+    return true;
+  }
+  const bool is_first_dispute = disputed_ == Index{};
+  disputed_ = std::max(commit, conflict);
+  if (is_first_dispute) {
     recorder_.record(
         ctx,
         error_log_line("leader's log conflicts with committed entries; a majority was rolled back",

@@ -217,7 +217,8 @@ void Raft::check_unreachable_voters(StepContext& ctx) {
     if (ctx.now.mono - last_contact < timeout || !configuration().is_voter(id)) {
       continue;
     }
-    if (!std::exchange(progress.silence_logged, true)) {
+    if (!progress.silence_logged) {
+      progress.silence_logged = true;
       recorder_.record(
           ctx,
           event::LogLine{

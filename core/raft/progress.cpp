@@ -25,7 +25,9 @@ void Progress::on_sent(Index last, std::uint64_t bytes) {
   ensure(state_ != State::snapshot,
          "no entries are sent to a follower that is waiting for a snapshot");
   if (state_ == State::probe) {
-    probe_bytes_ = probe_sent_ ? probe_bytes_ : bytes;
+    if (!probe_sent_) {
+      probe_bytes_ = bytes;
+    }
     probe_sent_ = true;
     return;
   }

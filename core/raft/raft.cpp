@@ -376,9 +376,10 @@ RaftRole Raft::role() const {
 }
 
 Message Raft::make_message(StepContext& ctx, NodeId to, MessageBody&& body) {
+  ++last_message_number_;
   return {.from = self_,
           .to = std::move(to),
-          .id = {incarnation_, ++last_message_number_},
+          .id = {incarnation_, last_message_number_},
           .hlc = recorder_.advance_clock(ctx.now.wall),
           .term = term(),
           .body = std::move(body)};

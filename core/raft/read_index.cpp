@@ -17,7 +17,8 @@ std::uint64_t Raft::request_read(StepContext& ctx, const std::string& op_id) {
   if (recorder_.is_full_trace() && is_leader()) {
     recorder_.record(ctx, event::ReadIndex{.op = op_id, .index = commit_, .acks = {}});
   }
-  return ++last_read_;
+  ++last_read_;
+  return last_read_;
 }
 
 void Raft::add_confirmed_reads(std::uint64_t last_read, Index index) {
@@ -84,8 +85,8 @@ void Raft::send_heartbeats_to_quorum(StepContext& ctx) {
     ++voters;
     nearest += peer == nullptr || (peer->confirmed_last_read && !peer->link_broken) ? 1 : 0;
   });
-  const bool asks_all =
-      std::exchange(leader_state().next_read_asks_all, false) || nearest < quorum_size(voters);
+  const bool asks_all = leader_state().next_read_asks_all || nearest < quorum_size(voters);
+  leader_state().next_read_asks_all = false;
   for (auto& [peer, progress] : leader_state().peers) {
     if (configuration().is_voter(peer) && (asks_all || progress.confirmed_last_read)) {
       send_heartbeat(ctx, peer, progress);

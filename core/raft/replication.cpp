@@ -47,7 +47,8 @@ void Raft::end_batch(StepContext& ctx) {
   }
   recorder_.begin_step(std::exchange(batch_cause_, 0));
   start_read_round(ctx);
-  if (is_leader() && std::exchange(leader_state().has_unsent_proposals, false)) {
+  if (is_leader() && leader_state().has_unsent_proposals) {
+    leader_state().has_unsent_proposals = false;
     replicate(ctx);
   }
   if (is_leader()) {

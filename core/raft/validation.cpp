@@ -54,9 +54,12 @@ std::string_view Raft::validate_message(const Message& message) const {
   }
   // A future round would confirm reads that have not even been requested yet.
   const auto* notice = std::get_if<WriteInProgress>(&message.body);
-  const std::uint64_t round = reply != nullptr    ? reply->round
-                              : notice != nullptr ? notice->round
-                                                  : 0;
+  std::uint64_t round = 0;
+  if (reply != nullptr) {
+    round = reply->round;
+  } else if (notice != nullptr) {
+    round = notice->round;
+  }
   if (is_leader() && round > leader_state().round) {
     return "acknowledges a heartbeat round that was never sent";
   }
@@ -100,7 +103,9 @@ void Raft::reject_message(StepContext& ctx, const Message& message, std::string_
       !rejected_by_sender_.contains(message.from)) {
     rejected_by_sender_.clear();
   }
-  if (rejected_by_sender_[message.from]++ == 0) {
+  auto& rejected = rejected_by_sender_[message.from];
+  ++rejected;
+  if (rejected == 1) {
     recorder_.record(ctx,
                      event::LogLine{.level = "error",
                                     .module = "raft",

@@ -23,7 +23,8 @@ std::optional<LeaderView> LeaderTracker::update_view(Instant now) {
   if (current == view_) {
     return std::nullopt;
   }
-  if (current.has_leader() && std::exchange(leader_term_, current.term) != current.term) {
+  if (current.has_leader() && leader_term_ != current.term) {
+    leader_term_ = current.term;
     ++leader_changes_;  // A term has at most one leader.
     leader_since_ = now;
   }

@@ -529,10 +529,11 @@ void Replica::Impl::on_snapshot_written(StepContext& ctx, const SnapshotWritten&
 void Replica::Impl::on_values_loaded(StepContext& ctx, const ValuesLoaded& loaded) {
   if (loaded.load == apply_load_) {
     has_apply_load_failed_ = loaded.has_failed;
-    apply_load_ = loaded.has_failed ? apply_load_ : nullptr;
-    next_search_ = loaded.has_failed
-                       ? std::min(next_search_, ctx.now.mono + options_.election_timeout)
-                       : next_search_;
+    if (loaded.has_failed) {
+      next_search_ = std::min(next_search_, ctx.now.mono + options_.election_timeout);
+    } else {
+      apply_load_ = nullptr;
+    }
   }
   const kv::Error failure = loaded.has_failed ? damaged_value_error() : kv::Error{};
   if (const auto write = input_loads_.extract(loaded.load);
@@ -617,10 +618,11 @@ void Replica::Impl::warn_clock_skew(StepContext& ctx, const raft::Message& messa
   if (clock_warnings_.size() >= clock_warnings_max) {
     return;
   }
-  if (std::exchange(clock_warnings_[message.from], message.id.incarnation) ==
-      message.id.incarnation) {
+  Incarnation& warned = clock_warnings_[message.from];
+  if (warned == message.id.incarnation) {
     return;
   }
+  warned = message.id.incarnation;
   const std::int64_t ahead_us = message.hlc.us - ctx.now.wall.time_since_epoch().count();
   on_external_event(ctx,
                     event::LogLine{.level = "error",
@@ -658,8 +660,9 @@ bool Replica::Impl::scrub(std::uint64_t bytes) {
 
 void Replica::Impl::on_damage(StepContext& ctx, const DamageFound& damage) {
   if (damage.fault == Fault::values) {
-    read_error_ =
-        damaged_keys_.empty() && !damage.description.empty() ? damage.description : read_error_;
+    if (damaged_keys_.empty() && !damage.description.empty()) {
+      read_error_ = damage.description;
+    }
     next_search_ = std::max(search_allowed_at_, ctx.now.mono);
     return;
   }
@@ -705,7 +708,9 @@ void Replica::Impl::search_damage(StepContext& ctx) {
                         "the disk has a damaged value for " + damaged_keys_ +
                             (read_error_.empty() ? "" : " (" + read_error_ + ")"));
   }
-  if (std::exchange(has_apply_load_failed_, false) && apply_load_ != nullptr) {
+  const bool had_load_failed = has_apply_load_failed_;
+  has_apply_load_failed_ = false;
+  if (had_load_failed && apply_load_ != nullptr) {
     ctx.out.loads.push_back(apply_load_);  // The disk may have failed only for a moment.
     integrity_.on_apply_blocked();
     if (integrity_.may_serve() && !damaged_keys_.empty()) {
@@ -727,12 +732,14 @@ kv::Error Replica::Impl::damaged_value_error() const {
   if (!integrity_.may_serve()) {
     return out_of_service_error(integrity_.condition());
   }
+  if (damaged_keys_.empty()) {
+    return {kv::ErrorCode::unavailable,
+            "this member could not read a value from its disk; try again"};
+  }
+  const std::string advice(blocked_index_ > state_.index() ? blocked_entry_advice
+                                                           : damaged_values_advice);
   return {kv::ErrorCode::unavailable,
-          damaged_keys_.empty()
-              ? "this member could not read a value from its disk; try again"
-              : "this member has a damaged value for " + damaged_keys_ + "; " +
-                    std::string(blocked_index_ > state_.index() ? blocked_entry_advice
-                                                                : damaged_values_advice)};
+          "this member has a damaged value for " + damaged_keys_ + "; " + advice};
 }
 
 void Replica::Impl::take_digest(StepContext& ctx) {
@@ -754,7 +761,9 @@ void Replica::Impl::check_integrity(StepContext& ctx) {
   take_digest(ctx);
   integrity_.advance(ctx, state_.store().has_corrupt_alarm());
   take_digest(ctx);  // The leader may just have started a comparison.
-  if (std::exchange(is_serving_, integrity_.may_serve()) && !is_serving_) {
+  const bool was_serving = is_serving_;
+  is_serving_ = integrity_.may_serve();
+  if (was_serving && !is_serving_) {
     stop_serving(ctx);
   }
   ctx.out.must_reload = integrity_.condition() == Condition::reloading;
@@ -1182,7 +1191,8 @@ void Replica::Impl::time_slice(StepContext& ctx, const Entry& entry) {
   }
   const Duration took = ctx.now.mono - sliced_entry_.started_at;
   const bool is_finished = !state_.is_applying();
-  if (++sliced_entry_.slices < slow_entry_slices) {
+  ++sliced_entry_.slices;
+  if (sliced_entry_.slices < slow_entry_slices) {
     return;
   }
   if (is_finished) {

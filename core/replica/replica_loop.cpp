@@ -257,7 +257,8 @@ void Loop::finish_batch(Duration elapsed) {
   if (batch_.snapshot_write) {
     callbacks_.write_snapshot(*std::exchange(batch_.snapshot_write, std::nullopt));
   }
-  if (std::exchange(batch_.must_reload, false)) {
+  if (batch_.must_reload) {
+    batch_.must_reload = false;
     callbacks_.reload();
   }
 }

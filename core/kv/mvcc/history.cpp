@@ -76,9 +76,8 @@ bool History::insert(KeyChange change, const Stamp& stamp) {
 
 std::uint64_t History::digest_of(const KeyChange& change) {
   const Digest key = change.key.content_hash();
-  return combine_digests(change.old_value ? digest_of_version(key, *change.old_value) : key,
-                         {2 * change.revision.value + (change.deleted ? 1U : 0U)})
-      .value;
+  const Digest replaced = change.old_value ? digest_of_version(key, *change.old_value) : key;
+  return combine_digests(replaced, {2 * change.revision.value + (change.deleted ? 1U : 0U)}).value;
 }
 
 std::uint64_t History::digest_before(Revision revision) const {
@@ -157,7 +156,12 @@ bool History::discard_compacted(Revision keep_from) {
         tombstones_.erase(tombstone);
       }
     }
-    freed_versions_ += (oldest.old_value ? 1U : 0U) + (oldest.deleted ? 1U : 0U);
+    if (oldest.old_value) {
+      ++freed_versions_;
+    }
+    if (oldest.deleted) {
+      ++freed_versions_;
+    }
     bytes_ -= approximate_bytes(oldest);
     free_oldest_change();
   }

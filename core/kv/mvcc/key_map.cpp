@@ -318,7 +318,8 @@ const KeyMap::Item* KeyMap::Cursor::item() const {
 }
 
 void KeyMap::Cursor::advance() {
-  if (++index_ == map_.leaf_at(leaf_).items.size()) {
+  ++index_;
+  if (index_ == map_.leaf_at(leaf_).items.size()) {
     ++leaf_;
     index_ = 0;
   }

@@ -79,7 +79,8 @@ const Stamp& Stamps::of(Revision revision) const {
 // Searches each run of ascending times, the newest first.
 std::optional<Revision> Stamps::newest_until(WallInstant time) const {
   auto end = stamps_.end();
-  for (std::size_t run = steps_back_.size() + 1; run-- > 0;) {
+  for (std::size_t runs_left = steps_back_.size() + 1; runs_left > 0; --runs_left) {
+    const std::size_t run = runs_left - 1;
     const Revision first = run == 0 ? oldest_ : steps_back_[run - 1];
     const auto begin = stamps_.begin() + static_cast<std::ptrdiff_t>(first.value - oldest_.value);
     const auto later = std::ranges::upper_bound(begin, end, time, {}, &Stamp::time);

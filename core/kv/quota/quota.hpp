@@ -138,8 +138,9 @@ class Quota {
     const std::uint64_t record = encoded_bytes_per_record + key_bytes;
     const std::uint64_t key =
         bytes_per_change + key_bytes + (is_delete ? bytes_per_tombstone + key_bytes : 0);
-    return Cost{key, key, (old_value_bytes ? record : 0) + (is_delete ? record : 0)} +
-           value_cost(old_value_bytes.value_or(0));
+    const std::uint64_t old_record = old_value_bytes ? record : 0;
+    const std::uint64_t tombstone_record = is_delete ? record : 0;
+    return Cost{key, key, old_record + tombstone_record} + value_cost(old_value_bytes.value_or(0));
   }
 
   // Returns the figures as of the last completed log entry.

@@ -36,11 +36,12 @@ kv::Error out_of_service_error(Condition condition) {
 }
 
 std::string quota_advice(const kv::QuotaStatus& quota) {
-  const char* cure =
-      quota.is_strict && quota.is_mostly_history() ? "most of it is history, so compact the history"
-      : quota.is_strict
-          ? "most of it is live data, so delete keys and then compact the history"
-          : "history is compacted as needed, so if live data fills the store, delete keys";
+  const char* cure = "history is compacted as needed, so if live data fills the store, delete keys";
+  if (quota.is_strict) {
+    cure = quota.is_mostly_history()
+               ? "most of it is history, so compact the history"
+               : "most of it is live data, so delete keys and then compact the history";
+  }
   return cure + std::string(quota.is_memory_scarcer() ? ", or give the smallest member more memory"
                                                       : ", or raise the quota on every member");
 }

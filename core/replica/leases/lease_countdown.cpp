@@ -62,7 +62,8 @@ void LeaseCountdown::stop() {
 
 // A leader takes a step at least once per heartbeat, so a longer gap means that it was paused.
 void LeaseCountdown::advance(Instant now, bool has_quorum) {
-  const Duration elapsed = now - std::exchange(advanced_at_, now);
+  const Duration elapsed = now - advanced_at_;
+  advanced_at_ = now;
   is_running_ = has_quorum;
   if (is_running_) {
     clock_ += std::min(elapsed, 2 * options_.heartbeat_interval);
@@ -171,8 +172,9 @@ kv::LeaseCheckpoint LeaseCountdown::suspend(std::span<const LeaseId> ids,
     }
     Timer& timer = found->second;
     by_expiry_.erase({timer.expiry, id});
-    if (const std::optional<Duration> due = std::exchange(timer.checkpoint_due, std::nullopt)) {
-      by_checkpoint_due_.erase({*due, id});
+    if (timer.checkpoint_due) {
+      by_checkpoint_due_.erase({*timer.checkpoint_due, id});
+      timer.checkpoint_due.reset();
     }
     timer.renewal = index;
     renewals_.emplace_back(index, id);

@@ -44,7 +44,11 @@ struct MemberEditor {
       }
     }
     for (const auto& [id, member] : next.unstarted) {
-      ++(member.is_learner ? counts.learners : counts.voters);
+      if (member.is_learner) {
+        ++counts.learners;
+      } else {
+        ++counts.voters;
+      }
     }
     return counts;
   }

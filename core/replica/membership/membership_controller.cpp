@@ -217,9 +217,12 @@ void MembershipController::advance_member_change(StepContext& ctx,
   }
   // If the voters do not answer the probe, quorum_obstacle() eventually fails the request.
   if (!changes_voters || probe_quorum(ctx, pending_id, *changed)) {
-    const std::string_view kind = changed->members.size() < current.members.size() ? "remove"
-                                  : changes_voters                                 ? "promote"
-                                                                                   : "update";
+    std::string_view kind = "update";
+    if (changed->members.size() < current.members.size()) {
+      kind = "remove";
+    } else if (changes_voters) {
+      kind = "promote";
+    }
     const Position entry = raft_.propose_configuration(ctx, *changed, kind);
     pending_.set_phase(pending_id, phase::Proposed{entry.index, entry.term});
   }

@@ -24,7 +24,9 @@ void QuotaMonitor::advance(StepContext& ctx) {
   }
   const std::uint64_t threshold = is_nearly_full_ ? nearly_full_reset_percent : nearly_full_percent;
   const bool is_nearly_full = std::max(status.used_percent(), status.memory_percent()) >= threshold;
-  if (std::exchange(is_nearly_full_, is_nearly_full) != is_nearly_full && is_nearly_full) {
+  const bool was_nearly_full = is_nearly_full_;
+  is_nearly_full_ = is_nearly_full;
+  if (is_nearly_full && !was_nearly_full) {
     log(ctx, "warn", "store has reached 80% of its quota", quota_advice(status));
   }
   log_forced_compaction(ctx);
@@ -130,15 +132,17 @@ std::optional<kv::Error> QuotaMonitor::check_join(const kv::JoinRequest& join) c
       (fits_memory && fits(status.used_bytes(), quota))) {
     return std::nullopt;
   }
-  return kv::Error{
-      kv::ErrorCode::conflict,
-      "server " + join.id.text + " is too small for this cluster: its quota is " +
-          std::to_string(fits_memory ? quota : join.quota_bytes) + " bytes, but the store holds " +
-          std::to_string(fits_memory ? status.used_bytes() : status.memory_bytes) +
-          " bytes, of which " +
-          std::to_string(fits_memory ? status.history_bytes : status.memory_history_bytes) +
-          " are history; give the server more memory or a larger quota, or "
-          "delete keys and compact first"};
+  const std::uint64_t limit_bytes = fits_memory ? quota : join.quota_bytes;
+  const std::uint64_t used_bytes = fits_memory ? status.used_bytes() : status.memory_bytes;
+  const std::uint64_t history_bytes =
+      fits_memory ? status.history_bytes : status.memory_history_bytes;
+  return kv::Error{kv::ErrorCode::conflict,
+                   "server " + join.id.text + " is too small for this cluster: its quota is " +
+                       std::to_string(limit_bytes) + " bytes, but the store holds " +
+                       std::to_string(used_bytes) + " bytes, of which " +
+                       std::to_string(history_bytes) +
+                       " are history; give the server more memory or a larger quota, or "
+                       "delete keys and compact first"};
 }
 
 void QuotaMonitor::fill_status(kv::StatusResponse& response) const {

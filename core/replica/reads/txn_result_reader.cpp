@@ -17,10 +17,11 @@ void TxnResultReader::advance(StepContext& ctx, std::uint64_t work, bool is_tick
     if (store_.revisions().current < state.revision) {
       continue;
     }
-    if (std::exchange(state.is_started, true) && !is_tick) {
+    if (state.is_started && !is_tick) {
       has_work_ = true;
       continue;
     }
+    state.is_started = true;
     kv::WorkBudget budget(work / pending_ids.size() + 1);
     if (!state.reads.is_available(store_)) {
       responder_.respond(

@@ -62,9 +62,13 @@ class WriteSet {
   std::optional<std::string> add(const kv::Txn& nested) {
     std::array<WriteSet, 2> branches;
     std::optional<std::string> error = branches[0].add(nested.then_ops);
-    error = error ? error : branches[1].add(nested.else_ops);
+    if (!error) {
+      error = branches[1].add(nested.else_ops);
+    }
     for (const WriteSet& branch : branches) {
-      error = error ? error : check_puts(branch.put_keys_);
+      if (!error) {
+        error = check_puts(branch.put_keys_);
+      }
     }
     // The smaller set is merged into the larger one, so deep nesting does not multiply the work.
     for (WriteSet& branch : branches) {

@@ -28,8 +28,9 @@ Stage stage_of(const Phase& phase) {
 }  // namespace
 
 void PendingRequests::enter(PendingRequest& request, Stage stage) const {
-  request.stages[std::exchange(request.stage, stage)] +=
-      now_ - std::exchange(request.stage_since, now_);
+  request.stages[request.stage] += now_ - request.stage_since;
+  request.stage = stage;
+  request.stage_since = now_;
 }
 
 void PendingRequests::on_log_progress(Index persisted, Index commit) {

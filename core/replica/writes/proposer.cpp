@@ -59,7 +59,8 @@ bool Proposer::try_write(StepContext& ctx, PendingId pending_id) {
 
 void Proposer::advance(StepContext& ctx) {
   resume_at_.reset();
-  total_delay_ += delayed_writes_ * (ctx.now.mono - std::exchange(previous_step_at_, ctx.now.mono));
+  total_delay_ += delayed_writes_ * (ctx.now.mono - previous_step_at_);
+  previous_step_at_ = ctx.now.mono;
   while (pending_.any_in_phase<phase::Delayed>() && raft_.is_leader() && !raft_.is_transferring() &&
          raft_.disk_space() != DiskSpace::none) {
     if (!try_write(ctx, pending_.oldest_in_phase<phase::Delayed>())) {

@@ -73,7 +73,8 @@ bool WriteThrottle::try_admit(Instant now, std::uint64_t bytes) {
   }
   const std::uint64_t allowed =
       raft_.sustainable_write_rate(now, SnapshotPacer::backlog_bytes_max(options_) / 4);
-  const Duration elapsed = std::min(now - std::exchange(credited_at_, now), credit_interval_max);
+  const Duration elapsed = std::min(now - credited_at_, credit_interval_max);
+  credited_at_ = now;
   if (allowed == raft::unlimited_rate) {
     credit_ = 0;
     return true;
@@ -130,7 +131,9 @@ bool ApplyShares::release(Index applied, Instant now) {
       ++entry;
       continue;
     }
-    if ((totals_[use.user] -= use.weight) == 0) {
+    auto& user_total = totals_[use.user];
+    user_total -= use.weight;
+    if (user_total == 0) {
       totals_.erase(use.user);
     }
     entry = uses_.erase(entry);
