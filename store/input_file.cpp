@@ -23,7 +23,9 @@ int copy_to_temporary_file(int source) {
   const char* directory = ::secure_getenv("TMPDIR");
   int copy =
       ::open(directory != nullptr ? directory : "/var/tmp", O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
-  copy = copy >= 0 ? copy : ::memfd_create("input", MFD_CLOEXEC);
+  if (copy < 0) {
+    copy = ::memfd_create("input", MFD_CLOEXEC);
+  }
   std::array<char, 1 << 16> buffer{};
   for (ssize_t count = -1; copy >= 0 && count != 0;) {
     errno = ENOSPC;  // A short write to a file sets no error.

@@ -54,7 +54,9 @@ const std::string& PrivateFileWriter::flush() {
 }
 
 void PrivateFileWriter::commit(const std::string& path) {
-  path_ = path.empty() ? path_ : path;
+  if (!path.empty()) {
+    path_ = path;
+  }
   sync();
   check(std::rename(temp_path_.c_str(), path_.c_str()) == 0);
   is_committed_ = true;

@@ -15,9 +15,13 @@ namespace graftd::store::archive {
 namespace {
 
 std::string describe(const When& when) {
-  return when.revision ? fmt::format("revision {}", when.revision->value)
-         : when.time   ? format_rfc3339_us(*when.time)
-                       : "its latest state";
+  if (when.revision) {
+    return fmt::format("revision {}", when.revision->value);
+  }
+  if (when.time) {
+    return format_rfc3339_us(*when.time);
+  }
+  return "its latest state";
 }
 
 bool covers(const Span& span, const When& when) {
@@ -32,7 +36,9 @@ bool covers(const Span& span, const When& when) {
 Moment moment_in(const Span& span, Revision revision, std::optional<WallInstant> time) {
   Moment moment{.span = &span, .base = span.bases.front(), .revision = revision};
   for (const ArchiveFile* base : span.bases) {
-    moment.base = base->to <= revision && (!time || base->time <= *time) ? base : moment.base;
+    if (base->to <= revision && (!time || base->time <= *time)) {
+      moment.base = base;
+    }
   }
   const auto holder = std::ranges::lower_bound(span.segments, revision, {}, &ArchiveFile::to);
   moment.time = time.value_or(holder == span.segments.end() ? moment.base->time : (*holder)->time);
@@ -276,7 +282,9 @@ Moment Archive::find_time(const Span& span, WallInstant time) {
         }
       });
     }
-    next = next_in_file ? next_in_file : next;
+    if (next_in_file) {
+      next = next_in_file;
+    }
   }
   const ArchiveFile& base = *span.bases.front();
   const Revision revision =
@@ -323,7 +331,11 @@ void Archive::throw_missing(const When& when) const {
   std::string list;
   std::size_t listed = 0;
   for (auto span = spans_.rbegin(); span != spans_.rend(); ++span) {
-    if (!span->bases.empty() && ++listed <= listed_max) {
+    if (span->bases.empty()) {
+      continue;
+    }
+    ++listed;
+    if (listed <= listed_max) {
       list.insert(0,
                   fmt::format("\n  {} to {}, revisions {} to {}",
                               format_rfc3339_us(span->first_time()),
@@ -332,18 +344,18 @@ void Archive::throw_missing(const When& when) const {
                               span->back().to.value));
     }
   }
-  throw ArchiveError(fmt::format(
-      "{} does not have {}, {}{}",
-      path_,
-      describe(when),
+  const char* reason =
       when.is_latest() || list.empty()
           ? "because the newest changes have no base: the archiver has yet to save one, or files "
             "are missing, which `graftd archive verify` shows"
-          : "which is in a gap, or before or after the archive",
-      list.empty() ? ""
-                   : fmt::format(". You can choose a time or a revision from {}:{}",
-                                 listed > listed_max ? "`graftd archive status`, such as" : "these",
-                                 list)));
+          : "which is in a gap, or before or after the archive";
+  std::string message = fmt::format("{} does not have {}, {}", path_, describe(when), reason);
+  if (!list.empty()) {
+    message += fmt::format(". You can choose a time or a revision from {}:{}",
+                           listed > listed_max ? "`graftd archive status`, such as" : "these",
+                           list);
+  }
+  throw ArchiveError(message);
 }
 
 std::string Archive::describe_gap_before(const Span& span) {

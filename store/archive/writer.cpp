@@ -19,7 +19,9 @@ std::size_t first_needed(std::span<const ArchiveFile> files, std::size_t positio
     if (files[position - 1].is_base) {
       return needed;
     }
-    needed = files[position - 1].to > base.to ? position - 1 : needed;
+    if (files[position - 1].to > base.to) {
+      needed = position - 1;
+    }
   }
   return position;  // The first base needs its whole generation, which is older than the base.
 }
@@ -29,7 +31,8 @@ std::vector<Duration> ages_of(std::span<const ArchiveFile> files, Duration step_
   std::vector<Duration> ages(files.size());
   Duration age{};
   const ArchiveFile* later = nullptr;
-  for (std::size_t i = files.size(); i-- > 0;) {
+  for (std::size_t files_left = files.size(); files_left > 0; --files_left) {
+    const std::size_t i = files_left - 1;
     if (!files[i].is_base) {
       age += later ? std::clamp(later->time - files[i].time, Duration{}, step_max) : Duration{};
       later = &files[i];
@@ -103,7 +106,9 @@ void Writer::reload() {
         const InputFile input(directory_.path_of(file->name()));
         const Segment segment(input.bytes(), *file);
         header_ = segment.header();
-        header_.previous_hash = file->from < file->to ? segment.hash() : header_.previous_hash;
+        if (file->from < file->to) {
+          header_.previous_hash = segment.hash();
+        }
         return;
       }
     } catch (const std::runtime_error&) {  // An older segment still knows the cluster.

@@ -79,9 +79,9 @@ BoltWriter::Element BoltWriter::write_node(std::size_t level) {
   for (const Element& element : node.elements) {
     body.append(element.key).append(element.value);
   }
-  return {.key = node.elements.empty() ? "" : node.elements.front().key,
-          .child = write_page(
-              level == 0 ? bolt::leaf_flag : bolt::branch_flag, node.elements.size(), body)};
+  const auto flag = level == 0 ? bolt::leaf_flag : bolt::branch_flag;
+  const std::uint64_t page = write_page(flag, node.elements.size(), body);
+  return {.key = node.elements.empty() ? "" : node.elements.front().key, .child = page};
 }
 
 std::uint64_t BoltWriter::end_tree() {
@@ -114,7 +114,9 @@ std::uint64_t BoltWriter::write_page(std::uint16_t type, std::size_t count, std:
   store_integer<std::uint16_t>(output_, count);
   store_integer<std::uint32_t>(output_, pages - 1);
   output_.append(body).resize(end);
-  return std::exchange(page_count_, page_count_ + pages);
+  const std::uint64_t first_page = page_count_;
+  page_count_ += pages;
+  return first_page;
 }
 
 std::string BoltWriter::take_output() { return std::exchange(output_, {}); }

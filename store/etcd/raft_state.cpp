@@ -245,7 +245,9 @@ Wal read_wal(const std::vector<NumberedFile>& segments, Index start, Index appli
   Wal wal{.start = start, .applied = applied};
   auto segment = segments.begin();
   for (auto later = segment; later != segments.end(); ++later) {
-    segment = later->index <= start.value ? later : segment;
+    if (later->index <= start.value) {
+      segment = later;
+    }
   }
   for (; segment != segments.end(); ++segment) {
     try {

@@ -327,7 +327,9 @@ kv::StateMachine SnapshotFile::load(std::optional<Revision> jump_to) const {
     if (jump_to || row.revision < revisions.compacted) {
       return store.load_compacted(std::move(version));
     }
-    version.order = order = std::exchange(previous, row.revision) == row.revision ? order + 1 : 0;
+    order = row.revision == previous ? order + 1 : 0;
+    previous = row.revision;
+    version.order = order;
     version.stamp = stamps.stamp_of(row.revision);
     if (row.revision == revisions.compacted) {
       kv::load_predecessor(store, version);

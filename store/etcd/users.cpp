@@ -27,9 +27,13 @@ std::string encode_role(const std::string& name, std::vector<auth::KeyGrant> gra
       continue;
     }
     StoredPermission& stored = *role.add_permissions();
-    stored.set_type(!write  ? StoredPermission::READ
-                    : !read ? StoredPermission::WRITE
-                            : StoredPermission::READWRITE);
+    if (!write) {
+      stored.set_type(StoredPermission::READ);
+    } else if (!read) {
+      stored.set_type(StoredPermission::WRITE);
+    } else {
+      stored.set_type(StoredPermission::READWRITE);
+    }
     stored.set_key(key);
     stored.set_range_end(kv::is_one_key(range) ? "" : range.to.value_or(zero));
   }

@@ -298,8 +298,8 @@ bool LogStore::Impl::scrub_segment(Segment& segment, std::uint64_t bytes) {
     if (!directory.contains(name)) {
       throw CorruptionError("its write-ahead log was deleted");
     }
-    const std::size_t end =
-        std::exchange(frames, frames - std::min(frames, bytes / wal_page_bytes + 1));
+    const std::size_t end = frames;
+    frames -= std::min(frames, bytes / wal_page_bytes + 1);
     verify_wal_frames(*directory.open_for_reading(name), wal_page_bytes, frames, end);
     if (frames > 0) {
       return false;
@@ -316,7 +316,8 @@ bool LogStore::Impl::scrub_segment(Segment& segment, std::uint64_t bytes) {
                             " does not match its checksum");
     }
     scrubbed->last_entry_left = entry.index.prev();
-    if ((bytes -= std::min<std::uint64_t>(bytes, approximate_bytes(entry))) == 0) {
+    bytes -= std::min<std::uint64_t>(bytes, approximate_bytes(entry));
+    if (bytes == 0) {
       return false;
     }
   }
@@ -555,7 +556,9 @@ void LogStore::run_maintenance(int pages) {
 
 void LogStore::record_synced() {
   const HardStateRow& row = impl_->row();
-  if (std::exchange(impl_->synced_writes, row.writes) == row.writes || impl_->synced == nullptr) {
+  const bool is_idle = impl_->synced_writes == row.writes;
+  impl_->synced_writes = row.writes;
+  if (is_idle || impl_->synced == nullptr) {
     return impl_->database().release_cache();  // An idle page could be damaged, and then written.
   }
   try {

@@ -102,7 +102,9 @@ class WalFrames {
   // Returns the number of frames before the first invalid one.
   // Those before `index` are trusted.
   std::size_t count_valid_frames(std::size_t index = 0) {
-    running_checksum_ = index > 0 ? checksum_at(frame(index - 1), 16) : running_checksum_;
+    if (index > 0) {
+      running_checksum_ = checksum_at(frame(index - 1), 16);
+    }
     while (verify_frame(index)) {
       ++index;
     }
@@ -111,9 +113,8 @@ class WalFrames {
 
   // Returns true if a commit frame precedes the first invalid frame.
   bool has_complete_transaction() {
-    std::size_t index = 0;
-    while (verify_frame(index)) {
-      if (is_commit_frame(index++)) {
+    for (std::size_t index = 0; verify_frame(index); ++index) {
+      if (is_commit_frame(index)) {
         return true;
       }
     }

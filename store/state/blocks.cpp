@@ -84,8 +84,13 @@ void write_block(Statement& statement,
       block.values_checksum = digest_of(value, block.values_checksum);
       continue;
     }
-    const ValueLocation location =
-        version.location ? *version.location : files.append(id, value, *next_loaded++);
+    ValueLocation location;
+    if (version.location) {
+      location = *version.location;
+    } else {
+      location = files.append(id, value, *next_loaded);
+      ++next_loaded;
+    }
     out.varint(in_file_flag + value.size());
     out.varint(location.file);
     out.varint(location.offset);
@@ -149,7 +154,9 @@ std::vector<StoredVersion> decode_versions(const Block& block, bool keeps_damage
     const std::string_view value = values.substr(0, entry.location ? 0 : entry.value_bytes);
     values.remove_prefix(value.size());
     versions.push_back(entry.to_version(value));
-    checksum = entry.location ? checksum : digest_of(versions.back().versioned.value, checksum);
+    if (!entry.location) {
+      checksum = digest_of(versions.back().versioned.value, checksum);
+    }
   }
   bool is_intact = true;
   if (!values.empty() && !(keeps_damage && checksum == block.values_checksum)) {

@@ -145,8 +145,10 @@ std::uint64_t estimate_memory(VerifiedState& state) {
       const bool is_history = header.revision >= state.row.metadata.revisions.compacted;
       bytes += is_history ? cost.memory : 0;
       if (hash % weight == 0) {
-        bytes -= std::exchange(key_bytes[hash], header.deleted ? 0 : weight * cost.memory);
-        bytes += key_bytes[hash];
+        auto& counted = key_bytes[hash];
+        bytes -= counted;
+        counted = header.deleted ? 0 : weight * cost.memory;
+        bytes += counted;
       }
       peak = std::max(peak, bytes);
     }

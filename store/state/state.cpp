@@ -86,14 +86,17 @@ std::optional<MembersFile> find_repairers(const DataDirectory& directory,
     return std::nullopt;
   }
   Position& position = file->metadata.position;
-  position = position.index < log.base.index ? log.base : position;
+  if (position.index < log.base.index) {
+    position = log.base;
+  }
   Configuration latest = file->metadata.configuration;
   for (const Entry& entry : log.entries) {
     if (entry.index > position.index && is_configuration_entry(entry.payload)) {
       latest = decode_configuration_entry(entry.payload).value_or(latest);
     }
   }
-  return latest.voters().size() > (latest.is_voter(identity.node) ? 1U : 0U) ? file : std::nullopt;
+  const std::size_t own_votes = latest.is_voter(identity.node) ? 1U : 0U;
+  return latest.voters().size() > own_votes ? file : std::nullopt;
 }
 
 // Returns true if replaying the log yields everything that the snapshot had.
@@ -227,8 +230,9 @@ std::optional<std::uint64_t> StateStore::Impl::commit(const kv::SnapshotWrite& w
   std::optional<ScopedThrottle> throttle;
   std::optional<ScopedBulkWrite> bulk_write;
   const auto now = std::chrono::steady_clock::now();
-  const auto elapsed_ms = static_cast<std::uint64_t>((now - std::exchange(last_commit_at, now)) /
-                                                     std::chrono::milliseconds(1));
+  const auto elapsed_ms =
+      static_cast<std::uint64_t>((now - last_commit_at) / std::chrono::milliseconds(1));
+  last_commit_at = now;
   const bool is_bulk = version_bytes > throttled_bytes_max ||
                        version_bytes > std::max(bulk_bytes_min, elapsed_ms * throttled_rate_max);
   if (std::holds_alternative<kv::SnapshotDelta>(write) && !is_bulk) {
@@ -321,9 +325,10 @@ BlockUsage StateStore::Impl::save_versions(const kv::SnapshotDelta& delta) {
       current->database.execute("COMMIT");
       current->database.execute("BEGIN IMMEDIATE");
     }
-    if (!is_unreachable[i++] && version.revision() > row.metadata.revisions.current) {
+    if (!is_unreachable[i] && version.revision() > row.metadata.revisions.current) {
       writer.add(version);
     }
+    ++i;
   }
   writer.flush();
   return writer.usage();
@@ -366,7 +371,10 @@ void StateStore::Impl::begin_incoming(bool is_rewrite) {
   files.keep_only(row.generation);
   while (files.delete_unused_file()) {
   }
-  incoming = Incoming{is_rewrite ? row.generation : ++last_generation};
+  if (!is_rewrite) {
+    ++last_generation;
+  }
+  incoming = Incoming{is_rewrite ? row.generation : last_generation};
   if (is_rewrite) {
     current.reset();
     files.begin_rewrite();

@@ -181,7 +181,8 @@ void ValueFiles::roll_back() {
   appended_.clear();
   released_.clear();
   for (auto& [number, open] : files_) {
-    if (std::exchange(open.size, open.committed_size) != open.committed_size) {
+    if (open.size != open.committed_size) {
+      open.size = open.committed_size;
       open.file->truncate(open.size);
     }
   }
@@ -259,7 +260,9 @@ void ValueFiles::scrub_run(std::uint64_t number, const std::vector<Reference>& r
 }
 
 bool ValueFiles::scrub(std::uint64_t bytes) {
-  last_scrubbed_file_ = last_scrubbed_file_ == 0 ? last_number_ : last_scrubbed_file_;
+  if (last_scrubbed_file_ == 0) {
+    last_scrubbed_file_ = last_number_;
+  }
   const auto file = files_.lower_bound(next_scrubbed_.file);
   if (file == files_.end() || file->first > last_scrubbed_file_) {
     next_scrubbed_ = {};
