@@ -212,16 +212,21 @@ std::shared_ptr<AuthContext> AuthContext::requiring(RequiredPermission required)
 
 Requester AuthContext::requester() const {
   const net::ClientAccount* client = credentials_.account.get();
+  const auto penalty = client != nullptr ? client->failed_logins() : 0;
   return {
       .user = user_,
       .address = client != nullptr ? client->address() : without_port(credentials_.remote_address),
       .connection = credentials_.remote_address,
-      .penalty = client != nullptr ? client->failed_logins() : 0};
+      .penalty = penalty};
 }
 
 // A permission that was just granted may not have been applied on this member yet.
 bool AuthContext::claim_refresh_before_denial(const kv::Error& denial) {
-  return denial.code == kv::ErrorCode::forbidden && !std::exchange(has_refreshed_, true);
+  if (denial.code != kv::ErrorCode::forbidden || has_refreshed_) {
+    return false;
+  }
+  has_refreshed_ = true;
+  return true;
 }
 
 void AuthContext::finish_authentication(const AuthCallback& done) {
@@ -283,10 +288,14 @@ void AuthContext::describe_access(const KeyAccess& access) {
   const auto& [reads, writes] = std::tie(access.read_ranges, access.write_ranges);
   meter_->record().is_write |= !writes.empty() || access.grants_lease;
   const auto scan = std::ranges::find_if_not(reads, kv::is_one_key);
-  const kv::KeyRange* range = scan != reads.end() ? &*scan
-                              : !writes.empty()   ? &writes.front()
-                              : !reads.empty()    ? &reads.back()
-                                                  : nullptr;
+  const kv::KeyRange* range = nullptr;
+  if (scan != reads.end()) {
+    range = &*scan;
+  } else if (!writes.empty()) {
+    range = &writes.front();
+  } else if (!reads.empty()) {
+    range = &reads.back();
+  }
   if (range != nullptr) {
     meter_->set_range(range->from, range->to, kv::is_one_key(*range));
   }
@@ -523,7 +532,9 @@ void AuthContext::resubmit(PendingRequest&& pending) {
 // ---- Revocation and audit log ----
 
 void AuthContext::on_access_revoked(std::function<void(const kv::Error&)> callback) {
-  if (!std::exchange(on_access_revoked_, std::move(callback))) {
+  const bool is_registered = on_access_revoked_ != nullptr;
+  on_access_revoked_ = std::move(callback);
+  if (!is_registered) {
     authorizer_.register_stream(shared_from_this());
   }
 }

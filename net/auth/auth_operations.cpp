@@ -223,7 +223,9 @@ void update_auth_state(const AuthOperation& op,
     if (!error && after == before.state) {
       return done();
     }
-    error = error ? error : validate_change(*op.context, before.state, after);
+    if (!error) {
+      error = validate_change(*op.context, before.state, after);
+    }
     if (error) {
       return op.fail(*error);
     }

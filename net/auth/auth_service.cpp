@@ -60,9 +60,10 @@ void AuthService::update_state(AuthSource source, const kv::AuthRecord& record) 
   if (is_superseded(*previous, source, record.revision)) {
     return;
   }
+  const Revision revision = source == AuthSource::cluster ? record.revision : Revision{};
   ActiveAuthState next{
       .source = source,
-      .revision = source == AuthSource::cluster ? record.revision : Revision{},
+      .revision = revision,
       .state = record.revision == Revision{} ? AuthState{} : decode_auth_state(record.bytes),
       .permissions = previous->permissions};
   if (next.state.users != previous->state.users || next.state.roles != previous->state.roles) {

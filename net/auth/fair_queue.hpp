@@ -45,7 +45,11 @@ class FairQueue {
     User& user = users_[requester.user];
     user.addresses[requester.address].push(requester, std::move(item));
     ++user.size;
-    return ++size_ <= capacity_ ? std::nullopt : std::optional(drop());
+    ++size_;
+    if (size_ <= capacity_) {
+      return std::nullopt;
+    }
+    return drop();
   }
 
   // Removes and returns the item whose turn it is. Requires: the queue is not empty.
@@ -98,7 +102,8 @@ class FairQueue {
 
     Item pop() {
       const auto waiting_since = [](const auto& entry) { return entry.second.waiting_since; };
-      const auto connection = ++turns % oldest_first_interval == 0
+      ++turns;
+      const auto connection = turns % oldest_first_interval == 0
                                   ? std::ranges::min_element(connections, {}, waiting_since)
                                   : std::ranges::min_element(connections, {}, rank_of);
       connection->second.waiting_since = ++clock;

@@ -213,9 +213,11 @@ std::string describe_range(const kv::KeyRange& range) {
   if (range.from <= first_key && !range.to) {
     return "all keys";
   }
-  std::string text = range == kv::single_key_range(range.from) ? ""
-                     : range == kv::prefix_range(range.from)   ? "all keys that begin with "
-                                                               : "the whole range that begins at ";
+  std::string text;
+  if (range != kv::single_key_range(range.from)) {
+    text = range == kv::prefix_range(range.from) ? "all keys that begin with "
+                                                 : "the whole range that begins at ";
+  }
   append_json_string(text, range.from.substr(0, displayed_key_bytes_max));
   return text;
 }

@@ -365,12 +365,12 @@ std::string ClientAccount::describe_refusal(Resource resource) const {
   }
   const std::string& flag = budget_->options_.flag;
   const bool is_adjustable = !flag.empty() && grows_with_memory(resource);
+  const std::string advice = is_adjustable ? ", or raise " + flag : "";
   return fmt::format(
       "clients have reached the limit of {}, and this client is among the largest "
-      "consumers; try again later{}{}",
+      "consumers; try again later{}",
       limit,
-      is_adjustable ? ", or raise " : "",
-      is_adjustable ? flag : "");
+      advice);
 }
 
 // ---- ClientBudget ----
@@ -457,8 +457,11 @@ std::string ClientBudget::largest_consumer(Resource resource, bool is_anonymous)
       for (const ClientAccount* account : address.accounts) {
         const std::size_t amount = account->held(resource);
         total += amount;
-        const std::size_t sum = held[account->name_->id] += amount;
-        largest = largest == nullptr || sum > held[largest->id] ? account->name_.get() : largest;
+        std::size_t& sum = held[account->name_->id];
+        sum += amount;
+        if (largest == nullptr || sum > held[largest->id]) {
+          largest = account->name_.get();
+        }
       }
     }
   }
@@ -591,11 +594,16 @@ ClientBudget::Rival ClientBudget::find_rival(const ClientAccount& account,
     return is_clearly_larger(
         resource, parent.largest_child[resource], std::max(tallied, own) + amount);
   };
-  return has_larger_child(pools_[sum], account.user_node_->held[resource]) ? Rival::user
-         : has_larger_child(*account.user_node_, account.address_node_->held[resource])
-             ? Rival::address
-         : has_larger_child(*account.address_node_, own) ? Rival::connection
-                                                         : Rival::none;
+  if (has_larger_child(pools_[sum], account.user_node_->held[resource])) {
+    return Rival::user;
+  }
+  if (has_larger_child(*account.user_node_, account.address_node_->held[resource])) {
+    return Rival::address;
+  }
+  if (has_larger_child(*account.address_node_, own)) {
+    return Rival::connection;
+  }
+  return Rival::none;
 }
 
 // ---- Eviction ----
@@ -695,17 +703,22 @@ void ClientBudget::log_shortage(const ClientAccount& account,
   next_log_at_[counter_of(scarce)] = now + std::chrono::minutes(1);
   const bool is_adjustable =
       account.trust_ != Trust::anonymous && !options_.flag.empty() && grows_with_memory(scarce);
+  const char* clients =
+      account.trust_ == Trust::anonymous ? "clients without credentials" : "clients";
+  const std::string consumer = account.user_.empty()
+                                   ? account.address_
+                                   : fmt::format("user {} at {}", account.user_, account.address_);
+  const std::string advice = is_adjustable ? "; to allow more, raise " + options_.flag : "";
   options_.logger(fmt::format(
       "{} have reached the limit of {}, so the largest consumer, {}, was {}; {} refusals and {} "
       "disconnections so far{}",
-      account.trust_ == Trust::anonymous ? "clients without credentials" : "clients",
+      clients,
       describe_limit(scarce, limit(sum_of(account), scarce)),
-      account.user_.empty() ? account.address_
-                            : fmt::format("user {} at {}", account.user_, account.address_),
+      consumer,
       consequence,
       refusals_[scarce],
       evictions_[scarce],
-      is_adjustable ? "; to allow more, raise " + options_.flag : ""));
+      advice));
 }
 
 // ---- The tree of accounts ----

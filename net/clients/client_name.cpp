@@ -15,8 +15,9 @@ ClientName::ClientName(std::string_view user_name,
       id(fmt::format("{} {} {}{}", address, user.size(), user, user_agent)) {}
 
 std::string ClientName::describe() const {
-  return escape_controls((user.empty() ? "" : user + " at ") + address +
-                         (user_agent.empty() ? "" : " (" + user_agent + ")"));
+  const std::string user_prefix = user.empty() ? "" : user + " at ";
+  const std::string agent_suffix = user_agent.empty() ? "" : " (" + user_agent + ")";
+  return escape_controls(user_prefix + address + agent_suffix);
 }
 
 }  // namespace graftd::net

@@ -14,7 +14,8 @@ void CpuShares::charge(User& user, Clock::time_point start) {
 }
 
 void CpuShares::schedule_round() {
-  if (!std::exchange(is_round_scheduled_, true)) {
+  if (!is_round_scheduled_) {
+    is_round_scheduled_ = true;
     boost::asio::post(get_io_context(), [this] { run_round(); });
   }
 }

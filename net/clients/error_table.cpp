@@ -41,7 +41,8 @@ bool ErrorTable::Entry::is_persistent() const {
   std::vector<std::size_t> gaps;  // Since the latest failing period, and between the earlier ones.
   for (std::size_t age = 1, newer = 0; age < history_periods; ++age) {
     if (failing_periods[age]) {
-      gaps.push_back(age - std::exchange(newer, age));
+      gaps.push_back(age - newer);
+      newer = age;
     }
   }
   const bool fails_constantly =

@@ -34,7 +34,8 @@ struct OutputParts {
     for (const SharedOutput& part : shared) {
       bytes += *part;
     }
-    return bytes += suffix;
+    bytes += suffix;
+    return bytes;
   }
 };
 

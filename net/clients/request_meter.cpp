@@ -87,8 +87,9 @@ void RequestMeter::report_stream() {
 }
 
 void RequestMeter::on_submitted() {
-  if (const std::optional<Instant> answered_at = std::exchange(answered_at_, std::nullopt)) {
-    record_.stages[Stage::send] += read_meter_clock() - *answered_at;
+  if (answered_at_) {
+    record_.stages[Stage::send] += read_meter_clock() - *answered_at_;
+    answered_at_.reset();
   }
 }
 

@@ -35,7 +35,12 @@ std::optional<std::string> decode_base64(std::string_view text) {
                       static_cast<int>(text.size())) < 0) {
     return std::nullopt;
   }
-  const std::size_t padding = text.ends_with("==") ? 2 : text.ends_with('=') ? 1 : 0;
+  std::size_t padding = 0;
+  if (text.ends_with("==")) {
+    padding = 2;
+  } else if (text.ends_with('=')) {
+    padding = 1;
+  }
   bytes.erase(bytes.size() - padding);
   return encode_base64(bytes) == text ? std::optional(std::move(bytes)) : std::nullopt;
 }

@@ -123,9 +123,13 @@ auth::AuthResult authorize_lookup(auth::AuthContext& client,
 
 void write_permission(pb::Permission& out, const auth::KeyGrant& grant) {
   const std::string zero(1, '\0');
-  out.set_permtype(!grant.write ? pb::Permission::READ
-                   : grant.read ? pb::Permission::READWRITE
-                                : pb::Permission::WRITE);
+  if (!grant.write) {
+    out.set_permtype(pb::Permission::READ);
+  } else if (grant.read) {
+    out.set_permtype(pb::Permission::READWRITE);
+  } else {
+    out.set_permtype(pb::Permission::WRITE);
+  }
   out.set_key(grant.range.from.empty() ? zero : grant.range.from);
   if (grant.range != kv::single_key_range(grant.range.from)) {
     out.set_range_end(grant.range.to.value_or(zero));

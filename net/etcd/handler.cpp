@@ -201,7 +201,9 @@ void Handler::deliver(const ProtoMessage* request) {
 }
 
 void Handler::resume_requests() {
-  if (!std::exchange(is_paused_, false) || is_delivering_ || !is_running_) {
+  const bool was_paused = is_paused_;
+  is_paused_ = false;
+  if (!was_paused || is_delivering_ || !is_running_) {
     return;
   }
   accept_requests();
@@ -289,8 +291,14 @@ void Handler::abort(grpc::Status status) {
 
 // The callback may call pull() or release this handler, so no member is used after it.
 void Handler::flush() {
-  if (const grpc::OutputCallback callback = std::exchange(pull_, nullptr)) {
-    response_ ? callback(*std::exchange(response_, std::nullopt)) : callback(*status_);
+  const grpc::OutputCallback callback = std::exchange(pull_, nullptr);
+  if (!callback) {
+    return;
+  }
+  if (response_) {
+    callback(*std::exchange(response_, std::nullopt));
+  } else {
+    callback(*status_);
   }
 }
 

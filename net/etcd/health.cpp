@@ -8,9 +8,10 @@ namespace {
 
 class HealthWatchHandler final : public StreamHandler<HealthCheckRequest, HealthCheckResponse> {
   void on_request(const HealthCheckRequest& request) override {
-    if (std::exchange(has_responded_, true)) {
+    if (has_responded_) {
       return;  // The method has one request; any others are ignored.
     }
+    has_responded_ = true;
     HealthCheckResponse response;
     response.set_status(request.service().empty() ? HealthCheckResponse::SERVING
                                                   : HealthCheckResponse::SERVICE_UNKNOWN);

@@ -235,7 +235,8 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
   }
 
   void withdraw() {
-    if (std::exchange(must_withdraw_, false)) {
+    if (must_withdraw_) {
+      must_withdraw_ = false;
       withdraw_key(*context_, key, put_revision_);
     }
   }
@@ -246,7 +247,8 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
     }
     must_withdraw_ = false;
     watch_.reset();
-    if (const DoneCallback done = std::exchange(done_, nullptr)) {
+    const DoneCallback done = std::exchange(done_, nullptr);
+    if (done) {
       done(std::move(outcome));
     }
   }

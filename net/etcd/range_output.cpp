@@ -191,7 +191,10 @@ const kv::KeyValue* RangeOutput::front() const {
 void RangeOutput::pop_front() {
   if (page_.empty()) {
     take_first_sorted();
-  } else if (++next_in_page_ == page_.size()) {
+    return;
+  }
+  ++next_in_page_;
+  if (next_in_page_ == page_.size()) {
     page_ = std::vector<kv::KeyValue>();
     next_in_page_ = 0;
     page_bytes_ = 0;

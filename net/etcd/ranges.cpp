@@ -106,7 +106,8 @@ class RangeStreamHandler final : public ResultHandler {
   }
 
   void on_writable() override {
-    if (std::exchange(needs_page_, false)) {
+    if (needs_page_) {
+      needs_page_ = false;
       kv::RangeRequest request = pages_->next_request();
       request.keys_only = keys_only_;
       read_page(std::move(request), [this](const kv::Response& page) {
@@ -150,9 +151,13 @@ class RangeStreamHandler final : public ResultHandler {
 }  // namespace
 
 kv::KeyRange to_key_range(const std::string& key, const std::string& end) {
-  return end.empty()                   ? kv::single_key_range(key)
-         : end == std::string(1, '\0') ? kv::KeyRange{key, std::nullopt}
-                                       : kv::KeyRange{key, end};
+  if (end.empty()) {
+    return kv::single_key_range(key);
+  }
+  if (end == std::string(1, '\0')) {
+    return kv::KeyRange{key, std::nullopt};
+  }
+  return kv::KeyRange{key, end};
 }
 
 void write_key_value(pb::KeyValue& out, const kv::KeyValue& kv) {

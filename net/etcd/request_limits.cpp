@@ -25,7 +25,8 @@ class FieldScanner {
       fields_max_ = nested_txn_fields_max(options_);
     }
     for (std::size_t direct_fields = 1; in.remaining() > 0; ++direct_fields) {
-      if (++fields_ > fields_max_ || direct_fields > direct_fields_max_ ||
+      ++fields_;
+      if (fields_ > fields_max_ || direct_fields > direct_fields_max_ ||
           depth > message_depth_max) {
         return Result::too_many_fields;
       }

@@ -23,11 +23,12 @@ std::uint64_t message_field_bytes(std::uint64_t size) { return 1 + varint_bytes(
 
 std::uint64_t key_value_bytes(const kv::KeyValue& kv, bool keys_only) {
   const kv::VersionedValue& versioned = kv.versioned;
-  return (kv.key.empty() ? 0 : message_field_bytes(kv.key.size())) +
-         number_field_bytes(versioned.metadata.create_revision.value) +
+  const std::uint64_t key_bytes = kv.key.empty() ? 0 : message_field_bytes(kv.key.size());
+  const std::uint64_t value_bytes =
+      keys_only || versioned.value.empty() ? 0 : message_field_bytes(versioned.value.size());
+  return key_bytes + number_field_bytes(versioned.metadata.create_revision.value) +
          number_field_bytes(versioned.mod_revision.value) +
-         number_field_bytes(versioned.metadata.version) +
-         (keys_only || versioned.value.empty() ? 0 : message_field_bytes(versioned.value.size())) +
+         number_field_bytes(versioned.metadata.version) + value_bytes +
          number_field_bytes(versioned.metadata.lease.value);
 }
 
@@ -184,9 +185,10 @@ std::uint64_t ResponseEncoder::compute_size(std::size_t& index) {
 
 RangeOutput* ResponseEncoder::encode(WireFormat format, std::string& out, std::size_t bytes_max) {
   const bool is_json = format == WireFormat::json;
-  if (!std::exchange(has_begun_, true) && is_json) {
+  if (!has_begun_ && is_json) {
     out += '{';
   }
+  has_begun_ = true;
   for (; next_item_ < items_.size(); ++next_item_) {
     const Item& item = items_[next_item_];
     if (item.kind == Kind::keys) {
@@ -209,7 +211,8 @@ RangeOutput* ResponseEncoder::encode(WireFormat format, std::string& out, std::s
 }
 
 void ResponseEncoder::append_json_name(std::string& out, const Field& field) {
-  out.append(std::exchange(needs_comma_, true) ? ",\"" : "\"").append(field.name);
+  out.append(needs_comma_ ? ",\"" : "\"").append(field.name);
+  needs_comma_ = true;
   out += field.is_repeated ? "\":[" : "\":";
 }
 
@@ -249,9 +252,10 @@ bool ResponseEncoder::append_keys(WireFormat format,
       append_protobuf_key_value(out, item.field.number, *range.front(), range.keys_only());
       continue;
     }
-    if (std::exchange(has_keys_, true)) {
+    if (has_keys_) {
       out += ',';
     } else {
+      has_keys_ = true;
       append_json_name(out, item.field);
     }
     append_json_key_value(out, *range.front(), range.keys_only());
@@ -259,9 +263,10 @@ bool ResponseEncoder::append_keys(WireFormat format,
   if (range.needs_page()) {
     return false;
   }
-  if (std::exchange(has_keys_, false) && item.field.is_repeated) {
+  if (has_keys_ && item.field.is_repeated) {
     out += ']';
   }
+  has_keys_ = false;
   return true;
 }
 

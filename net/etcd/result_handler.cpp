@@ -48,7 +48,8 @@ void ResultHandler::send_response(const replica::ClientResponse& result, bool wa
 }
 
 void ResultHandler::read_page(kv::Request request, PageCallback on_page) {
-  const bool checks_socket = ++pages_read_ % pages_per_disconnect_check == 0 && sent_bytes_ == 0;
+  ++pages_read_;
+  const bool checks_socket = pages_read_ % pages_per_disconnect_check == 0 && sent_bytes_ == 0;
   if (checks_socket ? account().is_abandoned() : account().is_gone()) {
     return fail({grpc::StatusCode::unavailable, "graftd: the connection is being closed"});
   }
@@ -87,7 +88,8 @@ void ResultHandler::measure_response() {
 }
 
 void ResultHandler::on_writable() {
-  if (std::exchange(awaits_transport_, false)) {
+  if (awaits_transport_) {
+    awaits_transport_ = false;
     send_next_piece();
   }
 }

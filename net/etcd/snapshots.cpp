@@ -38,7 +38,8 @@ class SnapshotHandler final : public StreamHandler<pb::SnapshotRequest, pb::Snap
   }
 
   void on_writable() override {
-    if (is_writable() && std::exchange(needs_chunk_, false)) {
+    if (is_writable() && needs_chunk_) {
+      needs_chunk_ = false;
       backup_->next_chunk(
           if_alive([this](std::optional<http::Chunk> chunk) { on_chunk(std::move(chunk)); }));
     }

@@ -193,11 +193,13 @@ namespace {
 
 // Returns true if the operation wrote or deleted a key. The result of a put is std::monostate.
 bool changes_keys(const kv::OperationResult& result) {
-  const auto* deletion = std::get_if<kv::DeleteResult>(&result);
-  const auto* nested = std::get_if<kv::NestedTxnResult>(&result);
-  return deletion != nullptr ? deletion->deleted > 0
-         : nested != nullptr ? std::ranges::any_of(nested->result.front().results, changes_keys)
-                             : std::holds_alternative<std::monostate>(result);
+  if (const auto* deletion = std::get_if<kv::DeleteResult>(&result)) {
+    return deletion->deleted > 0;
+  }
+  if (const auto* nested = std::get_if<kv::NestedTxnResult>(&result)) {
+    return std::ranges::any_of(nested->result.front().results, changes_keys);
+  }
+  return std::holds_alternative<std::monostate>(result);
 }
 
 // Writes the per-operation responses of a transaction. As in etcd, the header of each contains only

@@ -64,8 +64,8 @@ service::WatchOptions to_watch_options(const pb::WatchCreateRequest& request,
   const auto has_filter = [&](pb::WatchCreateRequest::FilterType filter) {
     return std::ranges::find(request.filters(), filter) != request.filters().end();
   };
-  return {.range = to_key_range(request.key().empty() ? std::string(1, '\0') : request.key(),
-                                request.range_end()),
+  const std::string key = request.key().empty() ? std::string(1, '\0') : request.key();
+  return {.range = to_key_range(key, request.range_end()),
           .start_revision = {static_cast<std::uint64_t>(request.start_revision())},
           .prev_kv = request.prev_kv(),
           .skips_puts = has_filter(pb::WatchCreateRequest::NOPUT),
@@ -250,7 +250,10 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
     while (id == 0 && watches_->contains(next_id_)) {
       ++next_id_;
     }
-    id = id == 0 ? next_id_++ : id;
+    if (id == 0) {
+      id = next_id_;
+      ++next_id_;
+    }
     // The values that the compacted revision replaced may still be in memory, but etcd has none.
     request.options.without_prev_kv = state.revisions.compacted;
     const std::optional<kv::Error> error = watches_->add(id, std::move(request.options), state);

@@ -56,7 +56,8 @@ std::optional<Watch::Item> Watch::next(grpc::Client::Deadline deadline) {
     }
     input_.erase(0, std::exchange(parsed_bytes_, 0));
     require_valid(input_.size() <= (is_response_complete_ ? 0 : event_bytes_max));
-    if (std::exchange(is_response_complete_, false)) {
+    if (is_response_complete_) {
+      is_response_complete_ = false;
       return std::exchange(response_, {});
     }
     const std::optional<grpc::Client::Piece> piece = transport_.receive_piece(stream_, deadline);

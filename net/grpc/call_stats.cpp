@@ -34,7 +34,8 @@ CallRecorder::CallRecorder(std::shared_ptr<MethodCounters> counters,
 }
 
 void CallRecorder::finish(StatusCode code) {
-  if (!std::exchange(is_finished_, true)) {
+  if (!is_finished_) {
+    is_finished_ = true;
     counters_->handled[static_cast<std::size_t>(code)].add();
     const auto elapsed =
         std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now() - started_at_);

@@ -275,11 +275,12 @@ bool CallStream::deliver_compressed(std::string_view message) {
     finish(*std::move(error));
     return false;
   }
-  if (!std::exchange(may_inflate_, false)) {
+  if (!may_inflate_) {
     connection().waiting().add_resumed(id());
     connection().schedule_flush();
     return false;
   }
+  may_inflate_ = false;
   if (!handler_.is_streaming && !try_start(size)) {
     return false;
   }

@@ -63,7 +63,9 @@ struct Client::Callbacks {
     } else if (name == "grpc-status") {
       Status& status = stream->status;
       status.code = static_cast<StatusCode>(std::strtoul(value.c_str(), nullptr, 10));
-      status.message = status.message.empty() ? "gRPC status " + value : status.message;
+      if (status.message.empty()) {
+        status.message = "gRPC status " + value;
+      }
     } else if (name == ":status" && value != "200") {
       stream->status.message = "HTTP status " + value;
     }
@@ -210,8 +212,11 @@ std::optional<Client::Piece> Client::receive_piece(StreamId id, Deadline deadlin
     }
     if (stream.missing_bytes && (unread_bytes() > 0 || stream.missing_bytes == 0)) {
       const std::size_t size = std::min(*stream.missing_bytes, unread_bytes());
-      const bool is_last = (*stream.missing_bytes -= size) == 0;
-      stream.missing_bytes = is_last ? std::nullopt : stream.missing_bytes;
+      *stream.missing_bytes -= size;
+      const bool is_last = *stream.missing_bytes == 0;
+      if (is_last) {
+        stream.missing_bytes.reset();
+      }
       return Piece{consume(id, stream, size), is_last};
     }
     if (stream.has_ended) {

@@ -21,9 +21,10 @@ class ChunkSource {
   // Asks the handler for a chunk. Returns false and does nothing if the handler is on the stack.
   template <class MakeWriter>
   bool try_pull(const MakeWriter& make_writer) {
-    if (std::exchange(is_pulling_, true)) {
+    if (is_pulling_) {
       return false;
     }
+    is_pulling_ = true;
     next_chunk_(make_writer());
     is_pulling_ = false;
     return true;

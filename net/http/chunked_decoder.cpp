@@ -96,8 +96,11 @@ ChunkedDecoder::Status ChunkedDecoder::consume_trailers(char c) {
 }
 
 ChunkedDecoder::Status ChunkedDecoder::skip(char c) {
-  return is_forbidden(c) || ++overhead_bytes_ > overhead_bytes_max ? Status::malformed
-                                                                   : Status::incomplete;
+  if (is_forbidden(c)) {
+    return Status::malformed;
+  }
+  ++overhead_bytes_;
+  return overhead_bytes_ > overhead_bytes_max ? Status::malformed : Status::incomplete;
 }
 
 ChunkedDecoder::Status ChunkedDecoder::expect(char c, char expected, State next) {

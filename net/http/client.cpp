@@ -311,9 +311,11 @@ std::optional<ClientError> stream_response(BlockingTransport& transport,
       return failure;
     }
     Response& response = parser.response();
-    if (response.status == 200 && !response.body.empty() &&
-        !on_body(std::exchange(response.body, {}))) {
-      break;
+    if (response.status == 200 && !response.body.empty()) {
+      const std::string piece = std::exchange(response.body, {});
+      if (!on_body(piece)) {
+        break;
+      }
     }
   }
   return std::nullopt;

@@ -127,7 +127,8 @@ std::shared_ptr<net::RequestMeter> start_meter(Request& request) {
   if (const std::string* user_agent = request.header("user-agent")) {
     request.account->name_user_agent(*user_agent);
   }
-  return request.meter = std::make_shared<net::RequestMeter>(request.account);
+  request.meter = std::make_shared<net::RequestMeter>(request.account);
+  return request.meter;
 }
 
 void record_outcome(const Response& response,

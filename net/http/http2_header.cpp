@@ -17,11 +17,16 @@ void Http2Header::add(std::string_view name, std::string_view value) {
 
 // Returns false if the field is unknown, repeated, misplaced or invalid (RFC 9113 §8.3).
 bool Http2Header::add_pseudo_field(std::string_view name, std::string_view value) {
-  std::string* const target = name == ":method"      ? &method_
-                              : name == ":scheme"    ? &scheme_
-                              : name == ":path"      ? &path_
-                              : name == ":authority" ? &authority_
-                                                     : nullptr;
+  std::string* target = nullptr;
+  if (name == ":method") {
+    target = &method_;
+  } else if (name == ":scheme") {
+    target = &scheme_;
+  } else if (name == ":path") {
+    target = &path_;
+  } else if (name == ":authority") {
+    target = &authority_;
+  }
   if (target == nullptr || !target->empty() || !lines_.empty() || !is_printable_ascii(value)) {
     return false;
   }

@@ -174,7 +174,8 @@ void Http2Request::on_sent() {
   if (phase_ != Phase::writing) {
     return;
   }
-  if (!std::exchange(has_recorded_latency_, true)) {
+  if (!has_recorded_latency_) {
+    has_recorded_latency_ = true;
     server_->latencies.observe(
         route_, status_, std::chrono::duration_cast<Duration>(SteadyClock::now() - started_at_));
   }

@@ -25,7 +25,8 @@ std::vector<net::Histogram::Snapshot> LatencyMetrics::snapshot() const {
 // The handlers of this iteration are already in the loop's queue, so the posted reset runs after
 // all of them.
 std::chrono::steady_clock::time_point LoopClock::iteration_start() {
-  if (!std::exchange(*in_iteration_, true)) {
+  if (!*in_iteration_) {
+    *in_iteration_ = true;
     iteration_start_ = std::chrono::steady_clock::now();
     boost::asio::post(loop_, [in_iteration = in_iteration_] { *in_iteration = false; });
   }

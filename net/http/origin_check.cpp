@@ -70,14 +70,16 @@ bool may_be_rebound(std::string_view name, const std::vector<std::string>& hosts
 
 Response cross_origin_error(const std::string* origin, std::string_view flag) {
   const std::string site(origin == nullptr ? "" : strip_port(origin_host(*origin)));
+  const std::string source = site.empty() ? "other sites" : "the site " + site;
+  const std::string flag_value = site.empty() ? "HOST" : site;
   return json_error(403,
                     "forbidden",
                     fmt::format("cross-origin requests from {} are not allowed, and this server "
                                 "sends no CORS headers; serve the page and this API from one "
                                 "origin through a reverse proxy, and start this server with {}={}",
-                                site.empty() ? "other sites" : "the site " + site,
+                                source,
                                 flag,
-                                site.empty() ? "HOST" : site));
+                                flag_value));
 }
 
 Response misdirected_error(std::string_view name, std::string_view flag) {

@@ -340,9 +340,12 @@ void Session::read() {
     return;
   }
   reading_ = true;
-  if (is_awaiting_request() && ++state_->request_reads % Server::State::sample_every == 0 &&
-      (socket_.tls() == nullptr || !socket_.tls()->has_input())) {
-    return sample_queue_delay();
+  if (is_awaiting_request()) {
+    ++state_->request_reads;
+    if (state_->request_reads % Server::State::sample_every == 0 &&
+        (socket_.tls() == nullptr || !socket_.tls()->has_input())) {
+      return sample_queue_delay();
+    }
   }
   socket_.async_read_some(
       read_target(),
@@ -357,7 +360,8 @@ void Session::read() {
 // every read immediately, which finds no data right after a response. The deferred read does not
 // delay the other responses and often finds the next request.
 void Session::schedule_read() {
-  if (!std::exchange(reading_, true)) {
+  if (!reading_) {
+    reading_ = true;
     boost::asio::post(
         state_->loop,
         boost::asio::bind_allocator(read_memory_.allocator(),
@@ -566,7 +570,8 @@ void Session::on_written() {
   writer_.release();
   const SteadyClock::time_point now = SteadyClock::now();
   if (!is_streaming_) {
-    const auto elapsed = now - std::exchange(request_start_, std::nullopt).value_or(now);
+    const auto elapsed = now - request_start_.value_or(now);
+    request_start_.reset();
     state_->latencies.observe(route_, status_, std::chrono::duration_cast<Duration>(elapsed));
   }
   if (chunks_.has_more()) {

@@ -136,7 +136,8 @@ void ServerPool::stop(Duration grace, std::function<void()> done) {
     asio::post(shard->loop, [this, &shard = *shard, grace] {
       shard.server.stop(grace, [this] {
         asio::post(loop_, [this] {
-          if (--draining_count_ == 0) {
+          --draining_count_;
+          if (draining_count_ == 0) {
             std::exchange(on_drained_, nullptr)();
           }
         });

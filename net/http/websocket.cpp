@@ -214,7 +214,8 @@ void WebSocket::Session::terminate() {
       }
     }
     self->memory.reset();
-    if (const auto handler = std::exchange(self->on_close, nullptr)) {
+    const auto handler = std::exchange(self->on_close, nullptr);
+    if (handler) {
       handler();
     }
     self->on_text = nullptr;

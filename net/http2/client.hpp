@@ -46,7 +46,8 @@ class Client {
 
   // Tells the account whether the connection has no streams, and asks whether it is throttled.
   void update_state(bool is_idle) {
-    if (std::exchange(is_idle_, is_idle) != is_idle) {
+    if (is_idle_ != is_idle) {
+      is_idle_ = is_idle;
       account_->set_idle(is_idle);
     }
     is_throttled_ = account_->is_throttled();

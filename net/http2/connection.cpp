@@ -67,9 +67,10 @@ void Connection::start() {
 
 // Makes the client use another connection for new streams. The open ones continue.
 void Connection::go_away() {
-  if (std::exchange(is_going_away_, true)) {
+  if (is_going_away_) {
     return;
   }
+  is_going_away_ = true;
   nghttp2_submit_shutdown_notice(session());
   nghttp2_submit_goaway(session(),
                         NGHTTP2_FLAG_NONE,
@@ -90,9 +91,10 @@ void Connection::drain() {
 }
 
 void Connection::close() {
-  if (std::exchange(is_closed_, true)) {
+  if (is_closed_) {
     return;
   }
+  is_closed_ = true;
   boost::system::error_code ignored;
   channel_.socket().close(ignored);
   timeout_timer_.cancel();
@@ -137,8 +139,11 @@ void Connection::resume_input() {
   if (channel_.is_reading() || channel_.is_writing() || !can_process_input()) {
     return;
   }
-  if (client_.is_throttled() && !std::exchange(may_read_once_, false)) {
-    return schedule_retry();
+  if (client_.is_throttled()) {
+    if (!may_read_once_) {
+      return schedule_retry();
+    }
+    may_read_once_ = false;
   }
   if (!unread_.empty()) {
     std::string(process_input(unread_)).swap(unread_);
@@ -314,7 +319,8 @@ void Connection::schedule_destruction() {
 // ---- output ----
 
 void Connection::schedule_flush() {
-  if (!std::exchange(is_flush_scheduled_, true)) {
+  if (!is_flush_scheduled_) {
+    is_flush_scheduled_ = true;
     boost::asio::post(channel_.socket().get_executor(), [self = shared_from_this()] {
       self->server_->cpu.run(*self->client_.account(), [self] {
         self->is_flush_scheduled_ = false;
@@ -325,9 +331,10 @@ void Connection::schedule_flush() {
 }
 
 void Connection::schedule_retry() {
-  if (is_closed_ || std::exchange(is_retry_scheduled_, true)) {
+  if (is_closed_ || is_retry_scheduled_) {
     return;
   }
+  is_retry_scheduled_ = true;
   retry_timer_.expires_after(net::ClientAccount::throttle_interval);
   retry_timer_.async_wait([self = shared_from_this()](boost::system::error_code) {
     self->is_retry_scheduled_ = false;
@@ -337,7 +344,8 @@ void Connection::schedule_retry() {
 }
 
 void Connection::flush() {
-  if (std::exchange(is_input_overdue_, false)) {
+  if (is_input_overdue_) {
+    is_input_overdue_ = false;
     resume_input();  // Read first, or continuous output would starve the input.
   }
   if (is_closed_ || client_.account()->is_evicted()) {

@@ -20,7 +20,8 @@ void PingAcks::on_ping(Payload payload, std::weak_ptr<void> owner) {
 }
 
 void PingAcks::acknowledge() {
-  if (const auto payload = std::exchange(pending_, std::nullopt)) {
+  const auto payload = std::exchange(pending_, std::nullopt);
+  if (payload) {
     send_(*payload);
     due_ = http::SteadyClock::now() + delay_;
     sent_since_ack_ = 0;

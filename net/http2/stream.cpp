@@ -13,7 +13,8 @@ Stream::Stream(Connection& connection, std::int32_t id)
 void Stream::on_close() { set_usage({.memory = usage_.memory, .shared = usage_.shared}); }
 
 void Stream::reset(std::uint32_t error_code) {
-  if (!std::exchange(is_reset_, true)) {
+  if (!is_reset_) {
+    is_reset_ = true;
     nghttp2_submit_rst_stream(connection_.session(), NGHTTP2_FLAG_NONE, id_, error_code);
     connection_.schedule_flush();
   }
@@ -120,7 +121,8 @@ void Stream::queue_output(net::OutputParts&& parts) {
 
 void Stream::resume_output() {
   connection_.schedule_flush();
-  if (std::exchange(is_deferred_, false)) {
+  if (is_deferred_) {
+    is_deferred_ = false;
     nghttp2_session_resume_data(connection_.session(), id_);
   }
 }

@@ -30,7 +30,8 @@ Timeouts::Verdict Timeouts::check(TimePoint now, bool has_streams, Duration idle
   if (is_probing_ && silence > limits_.ping_interval + limits_.stall_timeout) {
     return Verdict::ping_is_unanswered;
   }
-  if (silence > limits_.ping_interval && !std::exchange(is_probing_, true)) {
+  if (silence > limits_.ping_interval && !is_probing_) {
+    is_probing_ = true;
     frame_received_at_ = now - limits_.ping_interval;  // The check itself may be late.
     return Verdict::needs_ping;
   }

@@ -30,7 +30,8 @@ bool WaitQueues::run(const StreamTable& streams, TimePoint started_at) {
   constexpr std::size_t streams_per_turn = 256;
   bool is_complete = true;
   const auto is_turn_over = [&, count = std::size_t{0}]() mutable {
-    const bool is_over = ++count > streams_per_turn ||
+    ++count;
+    const bool is_over = count > streams_per_turn ||
                          http::SteadyClock::now() - started_at > std::chrono::milliseconds(2);
     is_complete = is_complete && !is_over;
     return is_over;

@@ -181,9 +181,10 @@ void InboundLink::send_probe(const Probe& probe) {
 // The last frames of a process that has just ended can arrive after its successor's Hello.
 bool InboundLink::contest() {
   const Clock::time_point now = Clock::now();
-  if (now - std::exchange(contested_at_, now) > limits_.silent_after) {
+  if (now - contested_at_ > limits_.silent_after) {
     contested_since_ = now;
   }
+  contested_at_ = now;
   return heard_at_ - contested_since_ > limits_.silent_after / 3;
 }
 

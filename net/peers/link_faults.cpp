@@ -43,7 +43,11 @@ FaultDecision sample_fault(const LinkFault& fault, Random& random) {
   decision.reorder = sample_probability(fault.reorder, random);
   const Duration shift = random.between(-fault.jitter, fault.jitter);
   decision.delay = std::max(Duration::zero(), fault.delay + shift);
-  decision.drop_reason = fault.partition ? "partition" : lost ? "loss" : "";
+  if (fault.partition) {
+    decision.drop_reason = "partition";
+  } else if (lost) {
+    decision.drop_reason = "loss";
+  }
   return decision;
 }
 
@@ -290,7 +294,8 @@ std::vector<DelayedMessage> DelayedMessages::extract_all(const NodeId& peer) {
 DelayedMessages::MessageMap::iterator DelayedMessages::extract(MessageMap::iterator position,
                                                                std::vector<DelayedMessage>& out) {
   const auto link = links_.find({position->second.direction, position->second.peer});
-  if (--link->second.messages == 0) {
+  --link->second.messages;
+  if (link->second.messages == 0) {
     links_.erase(link);
   }
   bytes_ -= approximate_message_bytes(position->second.message);

@@ -313,7 +313,9 @@ void Network::Impl::report_link_error(const NodeId& peer,
   if (reported_errors.size() > limits.non_member_links_max && !reported_errors.contains(peer)) {
     reported_errors.clear();
   }
-  if (std::exchange(reported_errors[peer], reason) != reason) {
+  std::string& reported = reported_errors[peer];
+  if (reported != reason) {
+    reported = reason;
     callbacks.on_link(peer, state, reason);
   }
 }
@@ -453,7 +455,8 @@ void Network::Impl::on_probe(const NodeId& peer, const Probe& probe) {
   const bool is_overtaken = link.last_reply && probe.requested_at < *link.last_reply - link.rtt;
   if (probe.is_reply && probe.requested_at <= now && !is_overtaken) {
     // Replies keep their order, so the earlier ones are lost once the latest has arrived.
-    if (--link.unanswered_probes > 0 && probe.requested_at == link.last_probe) {
+    --link.unanswered_probes;
+    if (link.unanswered_probes > 0 && probe.requested_at == link.last_probe) {
       link.unanswered_probes = 0;
       ++link.losses.lossy_intervals;
     }

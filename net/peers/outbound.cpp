@@ -46,7 +46,8 @@ void OutboundLink::set_target(std::vector<std::string> addresses, StorageId stor
   if (state_ == State::closed || (addresses == addresses_ && storage_id == expected_storage_id_)) {
     return;
   }
-  const bool storage_changed = std::exchange(expected_storage_id_, storage_id) != storage_id;
+  const bool storage_changed = expected_storage_id_ != storage_id;
+  expected_storage_id_ = storage_id;
   addresses_ = std::move(addresses);
   if (state_ == State::up && !storage_changed && addresses_.front() == connected_address_) {
     return;
@@ -306,10 +307,11 @@ void OutboundLink::on_hello_response(std::string_view payload) {
   up_since_ = Clock::now();
   counted_ = {};
   // A lost SYN is repeated after a second, so a faster connection has lost no packet.
-  if (std::exchange(is_stuck_on_large_segments_, false) && failed_attempts_ == 0 &&
+  if (is_stuck_on_large_segments_ && failed_attempts_ == 0 &&
       up_since_ - dialed_at_ < std::chrono::seconds(1)) {
     ++black_holes_;
   }
+  is_stuck_on_large_segments_ = false;
   connected_address_ = address();
   failed_attempts_ = 0;
   failures_.clear();
@@ -356,10 +358,13 @@ void OutboundLink::fail(std::string reason, bool rejected) {
   if (draining_) {
     return close_and_drop();
   }
-  failures_ += (failures_.empty() ? "" : "; ") +
-               (rejected ? reason : fmt::format("{}: {}", address(), reason));
+  if (!failures_.empty()) {
+    failures_ += "; ";
+  }
+  failures_ += rejected ? reason : fmt::format("{}: {}", address(), reason);
   was_rejected_ = was_rejected_ || rejected;
-  const bool is_last = ++failed_attempts_ % addresses_.size() == 0;
+  ++failed_attempts_;
+  const bool is_last = failed_attempts_ % addresses_.size() == 0;
   schedule_redial();
   drop_queue("down");
   if (is_last) {

@@ -36,7 +36,11 @@ class PairsHandler {
   bool on_document_end(error_code& /*ec*/) { return true; }
 
   bool on_object_begin(error_code& ec) {
-    return std::exchange(in_object_, true) ? reject_type("an object", ec) : true;
+    if (in_object_) {
+      return reject_type("an object", ec);
+    }
+    in_object_ = true;
+    return true;
   }
 
   bool on_object_end(std::size_t /*size*/, error_code& /*ec*/) { return true; }

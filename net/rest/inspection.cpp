@@ -37,16 +37,20 @@ ParseResult parse_inspection(const RouteRequest& input, kv::RangeRequest request
 
 // Like a range, a history holds many keys and values, so it is written without a JSON tree.
 void append_change(std::string& out, const RouteContext& route, const kv::WatchEvent& event) {
-  append_change_fields(out += '{',
+  const kv::KeyMetadata metadata = event.current ? event.current->metadata : kv::KeyMetadata{};
+  const std::size_t value_bytes = event.current ? event.current->value.size() : 0;
+  out += '{';
+  append_change_fields(out,
                        {.key = event.key,
                         .revision = event.revision,
-                        .metadata = event.current ? event.current->metadata : kv::KeyMetadata{},
+                        .metadata = metadata,
                         .deleted = !event.current,
                         .stamp = event.stamp},
-                       event.current ? event.current->value.size() : 0,
+                       value_bytes,
                        route.sees_everything);
   if (event.current && !route.format.keys_only) {
-    append_bytes_field(out += ',', "value", event.current->value.view());
+    out += ',';
+    append_bytes_field(out, "value", event.current->value.view());
   }
   out += '}';
 }
@@ -134,20 +138,21 @@ ParseResult parse_history(const RouteRequest& input) {
     return http::bad_request(
         "give either key=KEY or prefix=TEXT; an empty prefix= selects all keys");
   }
+  const kv::RangeMode mode = find_parameter(input, "deletes") == nullptr ? kv::RangeMode::changes
+                                                                         : kv::RangeMode::deletions;
   kv::RangeRequest request{
       .range = key != nullptr ? kv::single_key_range(*key) : kv::prefix_range(*prefix),
-      .mode = find_parameter(input, "deletes") == nullptr ? kv::RangeMode::changes
-                                                          : kv::RangeMode::deletions};
+      .mode = mode};
   return parse_inspection(input, std::move(request));
 }
 
 ParseResult parse_usage(const RouteRequest& input) {
   const std::string* prefix = find_parameter(input, "prefix");
+  const kv::RangeMode mode = find_parameter(input, "skip") == nullptr
+                                 ? kv::RangeMode::usage
+                                 : kv::RangeMode::usage_by_name;
   return parse_inspection(
-      input,
-      {.range = kv::prefix_range(prefix == nullptr ? "" : *prefix),
-       .mode = find_parameter(input, "skip") == nullptr ? kv::RangeMode::usage
-                                                        : kv::RangeMode::usage_by_name});
+      input, {.range = kv::prefix_range(prefix == nullptr ? "" : *prefix), .mode = mode});
 }
 
 void append_change_fields(std::string& out,

@@ -38,7 +38,8 @@ std::string list_endpoints() {
   std::string endpoints;
   std::string_view previous;
   for (const RouteInfo& route : list_routes()) {
-    if (route.pattern != std::exchange(previous, route.pattern)) {
+    if (route.pattern != previous) {
+      previous = route.pattern;
       endpoints += (endpoints.empty() ? "" : ", ") + display_pattern(route.pattern);
     }
   }

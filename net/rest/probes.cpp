@@ -97,9 +97,13 @@ std::string readiness_warning(const kv::StatusResponse& status) {
   if (status.quota.alarms.has(kv::AlarmType::no_space)) {
     return "the NOSPACE alarm is active, so writes that add data are rejected";
   }
-  return status.disk_space != DiskSpace::enough ? "the disk is full"
-         : status.is_disk_stalled               ? "the disk has stalled"
-                                                : "";
+  if (status.disk_space != DiskSpace::enough) {
+    return "the disk is full";
+  }
+  if (status.is_disk_stalled) {
+    return "the disk has stalled";
+  }
+  return "";
 }
 
 // Returns why /health fails although the member may serve reads, or an empty string. A probe that
@@ -187,10 +191,14 @@ http::Response render_checks(const ProbeState& probe) {
   if (!probe.warning.empty() && !probe.route.is_anonymous) {
     details += fmt::format("warning: {}\n", probe.warning);
   }
+  std::string body = has_passed ? "ok\n" : "\n";
+  if (!has_passed || probe.is_verbose) {
+    body.insert(0, details);
+  }
   return {.status = has_passed ? 200U : 503U,
           .headers = {{"Content-Type", "text/plain; charset=utf-8"},
                       {"X-Content-Type-Options", "nosniff"}},
-          .body = has_passed ? (probe.is_verbose ? details : "") + "ok\n" : details + "\n"};
+          .body = std::move(body)};
 }
 
 http::Response render_probe(const ProbeState& probe) {

@@ -79,12 +79,22 @@ std::string members_json(const kv::MembersResponse& result) {
   }
   json::array unstarted;
   for (const auto& [id, member] : result.unstarted) {
-    unstarted.push_back({{"id", member.name.empty() ? fmt::format("{:x}", id) : member.name},
-                         {"is_learner", member.is_learner},
-                         {"peer_url", member.peer_urls.empty() ? "" : member.peer_urls.front()}});
+    const std::string name = member.name.empty() ? fmt::format("{:x}", id) : member.name;
+    const std::string peer_url = member.peer_urls.empty() ? "" : member.peer_urls.front();
+    unstarted.push_back({{"id", name}, {"is_learner", member.is_learner}, {"peer_url", peer_url}});
   }
   return json::serialize(
       json::object{{"members", std::move(members)}, {"unstarted", std::move(unstarted)}});
+}
+
+json::value alarm_json(const kv::StatusResponse& status) {
+  if (status.quota.alarms.has(kv::AlarmType::corrupt)) {
+    return json::value("CORRUPT");
+  }
+  if (status.quota.alarms.has(kv::AlarmType::no_space)) {
+    return json::value("NOSPACE");
+  }
+  return json::value(nullptr);
 }
 
 std::string status_json(const kv::StatusResponse& status,
@@ -120,10 +130,7 @@ std::string status_json(const kv::StatusResponse& status,
       {"history_bytes", status.quota.history_bytes},
       {"memory_quota_bytes", status.quota.memory_limit_bytes},
       {"memory_used_bytes", status.quota.memory_bytes},
-      {"alarm",
-       status.quota.alarms.has(kv::AlarmType::corrupt)    ? json::value("CORRUPT")
-       : status.quota.alarms.has(kv::AlarmType::no_space) ? json::value("NOSPACE")
-                                                          : json::value(nullptr)},
+      {"alarm", alarm_json(status)},
       {"pending_requests", status.pending_requests},
       {"watches", node.watches},
       {"leases", status.leases},

@@ -60,9 +60,12 @@ ParseResult parse_watch(const RouteRequest& input) {
   if (key != nullptr && (prefix != nullptr || key->empty())) {
     return http::bad_request("watch either one key (?key=NAME) or a prefix (?prefix=TEXT)");
   }
-  kv::WatchRequest watch{.range = key != nullptr
-                                      ? kv::single_key_range(*key)
-                                      : kv::prefix_range(prefix == nullptr ? "" : *prefix)};
+  kv::WatchRequest watch;
+  if (key != nullptr) {
+    watch.range = kv::single_key_range(*key);
+  } else {
+    watch.range = kv::prefix_range(prefix == nullptr ? "" : *prefix);
+  }
   watch.prev_kv = find_parameter(input, "prev_kv") != nullptr;
   if (const std::string* start = find_parameter(input, "start_revision");
       start != nullptr && !parse_number(*start, watch.start_revision.value)) {
@@ -139,7 +142,10 @@ bool WatchStream::step() {
   if (!write_chunk_) {
     return false;
   }
-  if (error_ || (error_ = watch_->load_error())) {
+  if (!error_) {
+    error_ = watch_->load_error();
+  }
+  if (error_) {
     const http::Response failure = render_failure(*error_);
     watch_->meter().on_error(failure.error.value());
     // An error cannot follow an incomplete message, so the client then sees only the end.

@@ -48,10 +48,11 @@ BackupStream::BackupStream(SubmitFunction submit, std::int64_t time_us)
 // leases if that state is only a snapshot from before a restart.
 void BackupStream::start(StartCallback done) {
   has_turn_ = turns().try_acquire();
-  if (!has_turn_ && ++retries_ <= retries_max) {
-    return after(retry_delay, [self = shared_from_this(), done] { self->start(done); });
-  }
   if (!has_turn_) {
+    ++retries_;
+    if (retries_ <= retries_max) {
+      return after(retry_delay, [self = shared_from_this(), done] { self->start(done); });
+    }
     const replica::ClientResponse failure =
         unavailable("this member is sending two other backups; try again later");
     return done(&failure);
@@ -95,7 +96,8 @@ void BackupStream::on_leases(const kv::LeasesResponse& response,
   if (response.revision < min_revision_) {
     const replica::ClientResponse failure =
         unavailable("this member is lagging; try another member");
-    return std::exchange(on_started_, nullptr)(&failure);
+    const StartCallback done = std::exchange(on_started_, nullptr);
+    return done(&failure);
   }
   pin_ = result.pin;
   manifest_.revisions = last_seen_ = result.revisions;
@@ -127,7 +129,8 @@ void BackupStream::on_members(const kv::MembersResponse& response,
 
 void BackupStream::end_turn() {
   pin_.reset();
-  if (std::exchange(has_turn_, false)) {
+  if (has_turn_) {
+    has_turn_ = false;
     turns().release();
   }
 }
@@ -212,12 +215,13 @@ void BackupStream::read(StartCallback done) {
   const auto on_response = [self = shared_from_this(),
                             done = std::move(done)](const replica::ClientResponse& result) {
     const auto* error = std::get_if<kv::Error>(&result.body);
-    if (error != nullptr && error->code == kv::ErrorCode::busy && ++self->retries_ <= retries_max) {
+    if (error != nullptr && error->code == kv::ErrorCode::busy && self->retries_ < retries_max) {
+      ++self->retries_;
       return self->after(retry_delay, [self, done] { self->read(done); });
     }
     self->retries_ = 0;
-    self->has_concurrent_writes_ =
-        std::exchange(self->last_seen_, result.revisions).current != result.revisions.current;
+    self->has_concurrent_writes_ = self->last_seen_.current != result.revisions.current;
+    self->last_seen_ = result.revisions;
     const auto* watch = std::get_if<kv::WatchResponse>(&result.body);
     if (const auto* range = std::get_if<kv::RangeResponse>(&result.body)) {
       self->add_keys(range->result);

@@ -125,7 +125,9 @@ RequestScheduler::Size RequestScheduler::measure(const kv::Request& request) con
   Size size{kv::approximate_bytes(request), callbacks_.estimate_response_bytes(request)};
   if (size.response > kv::page_budget.bytes) {
     size.is_scan = size.response >= kv::StateMachine::range_bytes_max && is_range_read(request);
-    size.response = replica::is_paged(request) ? page_bytes() : size.response;
+    if (replica::is_paged(request)) {
+      size.response = page_bytes();
+    }
   }
   return size;
 }
@@ -145,9 +147,10 @@ RequestScheduler::Lane* RequestScheduler::lane_for(const Call& call, Size size) 
   if (replica::is_local_read(request)) {
     return is_small ? nullptr : &lanes_[local_read_lane];
   }
-  return &lanes_[is_small                                   ? small_lane
-                 : size.total() <= medium_request_bytes_max ? medium_lane
-                                                            : large_lane];
+  if (is_small) {
+    return &lanes_[small_lane];
+  }
+  return &lanes_[size.total() <= medium_request_bytes_max ? medium_lane : large_lane];
 }
 
 bool RequestScheduler::has_reserved_room(Lane& lane, const Call& call, Size size) {
@@ -255,9 +258,10 @@ void RequestScheduler::release(Lane* lane, Size size) {
 
 // Callbacks may schedule requests, so a request is taken out of the queues before it is handled.
 void RequestScheduler::start_waiting(Lane& lane) {
-  if (std::exchange(lane.is_starting, true)) {
+  if (lane.is_starting) {
     return;
   }
+  lane.is_starting = true;
   std::optional<Waiting> next;
   const auto take_first = [&](Queue& queue) {
     if (waits_for_memory(lane, queue.front().call, queue.front().size)) {
@@ -306,7 +310,8 @@ void RequestScheduler::poll() {
 }
 
 void RequestScheduler::schedule_poll() {
-  if (!std::exchange(is_poll_scheduled_, true)) {
+  if (!is_poll_scheduled_) {
+    is_poll_scheduled_ = true;
     poll_timer_.set(callbacks_.now() + net::ClientAccount::throttle_interval);
   }
 }

@@ -24,8 +24,10 @@ using SharedEvent = std::shared_ptr<const kv::WatchEvent>;
 // Returns the approximate size of `event` in a response, with or without its previous value.
 inline std::size_t event_size(const kv::WatchEvent& event, bool prev_kv) {
   constexpr std::size_t overhead = 64;
-  return overhead + event.key.size() + (event.current ? event.current->value.size() : 0) +
-         (prev_kv && event.previous ? event.key.size() + event.previous->value.size() : 0);
+  const std::size_t current_bytes = event.current ? event.current->value.size() : 0;
+  const std::size_t previous_bytes =
+      prev_kv && event.previous ? event.key.size() + event.previous->value.size() : 0;
+  return overhead + event.key.size() + current_bytes + previous_bytes;
 }
 
 // The settings of one watch.

@@ -61,7 +61,8 @@ void WatchFeed::read_revisions(Revision keep_from, auth::ResponseCallback done) 
 
 void WatchFeed::report_watches(net::Activity& activity) {
   constexpr std::size_t watches_per_second = 10'000;
-  if (++skipped_reports_ <= watch_count_ / watches_per_second) {
+  ++skipped_reports_;
+  if (skipped_reports_ <= watch_count_ / watches_per_second) {
     return;
   }
   skipped_reports_ = 0;
@@ -84,16 +85,21 @@ void WatchFeed::update_header(const replica::ClientResponse& response) {
 }
 
 void WatchFeed::start() {
-  if (!std::exchange(is_running_, true)) {
+  if (!is_running_) {
+    is_running_ = true;
     start_revision_ = end_revision_ = header_.revisions.current.next();
     request_slice();
   }
 }
 
 Revision WatchFeed::dispatched_revision() const {
-  return undispatched_ > 0 ? recent_[recent_.size() - undispatched_]->revision
-         : resume_at_ != 0 ? end_revision_.prev()
-                           : end_revision_;
+  if (undispatched_ > 0) {
+    return recent_[recent_.size() - undispatched_]->revision;
+  }
+  if (resume_at_ != 0) {
+    return end_revision_.prev();
+  }
+  return end_revision_;
 }
 
 void WatchFeed::park(WatchCursor& watch) {
@@ -408,7 +414,8 @@ bool WatchFeed::dispatch_event(const kv::WatchEvent& event) {
 // ---- Scheduling ----
 
 void WatchFeed::schedule(WatchSet& set) {
-  if (!std::exchange(set.is_scheduled_, true)) {
+  if (!set.is_scheduled_) {
+    set.is_scheduled_ = true;
     runnable_[set.client_].push(set.weak_from_this());
     request_slice();
   }
@@ -431,13 +438,15 @@ void WatchFeed::schedule_at(WatchSet& set, Instant time) {
 }
 
 void WatchFeed::cancel_timer(WatchSet& set) {
-  if (const std::optional<Instant> time = std::exchange(set.timer_, std::nullopt)) {
-    timers_.erase({*time, &set});
+  if (set.timer_) {
+    timers_.erase({*set.timer_, &set});
+    set.timer_.reset();
   }
 }
 
 void WatchFeed::request_slice() {
-  if (!std::exchange(is_slice_requested_, true)) {
+  if (!is_slice_requested_) {
+    is_slice_requested_ = true;
     authorizer_.post([weak = weak_from_this()] {
       if (const auto self = weak.lock()) {
         self->run_slice();

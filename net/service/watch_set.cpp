@@ -132,7 +132,10 @@ std::optional<kv::Error> WatchSet::insert(std::int64_t id,
   const std::size_t bytes =
       watch_overhead + range.from.capacity() + (range.to ? range.to->capacity() : 0);
   std::optional<kv::Error> error = check_size(bytes);
-  if (error || (error = auth_context_->authorize_watch(range))) {
+  if (!error) {
+    error = auth_context_->authorize_watch(range);
+  }
+  if (error) {
     return error;
   }
   const bool is_new = !count_charge;
@@ -141,8 +144,11 @@ std::optional<kv::Error> WatchSet::insert(std::int64_t id,
   if (is_new && start < state.revisions.compacted) {
     return replica::compacted_error(start, state.revisions);
   }
-  if (is_new && !(count_charge = account_->try_charge(net::Resource::watches))) {
-    return kv::Error{kv::ErrorCode::busy, account_->describe_refusal(net::Resource::watches)};
+  if (is_new) {
+    count_charge = account_->try_charge(net::Resource::watches);
+    if (!count_charge) {
+      return kv::Error{kv::ErrorCode::busy, account_->describe_refusal(net::Resource::watches)};
+    }
   }
   net::Charge memory_charge = is_new ? account_->try_charge(net::Resource::memory, bytes)
                                      : account_->charge(net::Resource::memory, bytes);
@@ -198,7 +204,8 @@ bool WatchSet::reauthorize_next() {
   }
   // A pass is completed before the next one starts, so that frequent changes cannot prevent it.
   const Revision auth_revision = feed_->authorizer_.current_state().revision;
-  if (!next_to_authorize_ && std::exchange(auth_revision_, auth_revision) != auth_revision) {
+  if (!next_to_authorize_ && auth_revision_ != auth_revision) {
+    auth_revision_ = auth_revision;
     next_to_authorize_ = watches_.begin()->first;
   }
   auto next_watch = watches_.begin();
@@ -236,11 +243,16 @@ bool WatchSet::reauthorize_next() {
 void WatchSet::enqueue(WatchCursor& watch, WatchCursor::State state) {
   watch.unlink();
   watch.state = state;
-  Queue& queue = state == WatchCursor::State::ready     ? ready_
-                 : state == WatchCursor::State::behind  ? behind_
-                 : state == WatchCursor::State::stalled ? stalled_
-                                                        : failed_;
-  queue.push_back(watch);
+  switch (state) {
+    case WatchCursor::State::ready:
+      return ready_.push_back(watch);
+    case WatchCursor::State::behind:
+      return behind_.push_back(watch);
+    case WatchCursor::State::stalled:
+      return stalled_.push_back(watch);
+    default:
+      return failed_.push_back(watch);
+  }
 }
 
 void WatchSet::advance(WatchCursor& watch, Revision revision) {
@@ -274,9 +286,10 @@ void WatchSet::fail(WatchCursor& watch, kv::Error error) {
 }
 
 void WatchSet::set_progress_time(WatchCursor& watch, std::optional<Instant> time) {
-  if (const std::optional<Instant> previous = std::exchange(watch.progress_at, time)) {
-    progress_times_.erase({*previous, watch.id});
+  if (watch.progress_at) {
+    progress_times_.erase({*watch.progress_at, watch.id});
   }
+  watch.progress_at = time;
   if (time) {
     progress_times_.emplace(*time, watch.id);
   }
@@ -286,9 +299,10 @@ void WatchSet::set_progress_time(WatchCursor& watch, std::optional<Instant> time
 
 void WatchSet::run() {
   has_more_work_ = true;
-  if (std::exchange(is_running_, true)) {
+  if (is_running_) {
     return;
   }
+  is_running_ = true;
   const auto self = shared_from_this();  // The step function may release the owner.
   for (int steps = 0; has_more_work_ && steps < steps_per_turn && feed_->work_left_ > 0; ++steps) {
     feed_->work_left_ -= step_work;
@@ -333,7 +347,10 @@ std::optional<WatchOutput> WatchSet::next() {
     return WatchOutput{.id = watch.id, .error = *watch.error};
   }
   std::optional<WatchOutput> output = next_progress();
-  if (!output && !(output = next_events())) {
+  if (!output) {
+    output = next_events();
+  }
+  if (!output) {
     return std::nullopt;
   }
   stalled_since_.reset();
@@ -548,11 +565,10 @@ void WatchSet::add_load(net::LoadTables& tables, Instant now) {
   for (const auto& [id, watch] : watches_) {
     const bool lags = !watch.is_waiting() && watch.state != WatchCursor::State::failed;
     const bool is_ready = watch.state == WatchCursor::State::ready;
-    tables.add(client,
-               watch.options.range.from,
-               {.watches = 1,
-                .watch_lag = lags ? end.value - std::min(end, watch.next_revision).value : 0,
-                .watch_stall = is_ready ? now - stalled_since_.value_or(now) : Duration{}});
+    const std::uint64_t lag = lags ? end.value - std::min(end, watch.next_revision).value : 0;
+    const Duration stall = is_ready ? now - stalled_since_.value_or(now) : Duration{};
+    tables.add(
+        client, watch.options.range.from, {.watches = 1, .watch_lag = lag, .watch_stall = stall});
   }
 }
 
@@ -579,7 +595,8 @@ bool WatchSet::try_pass_barrier() {
 // ---- Reads from the replica ----
 
 void WatchSet::request_read() {
-  if (!std::exchange(is_read_requested_, true)) {
+  if (!is_read_requested_) {
+    is_read_requested_ = true;
     feed_->readers_[client_].push(weak_from_this());
     feed_->request_slice();
   }
@@ -587,7 +604,8 @@ void WatchSet::request_read() {
 
 std::optional<kv::WatchRequest> WatchSet::start_read() {
   if (read_.resume_at == 0 || watch_of(read_) == nullptr) {
-    const bool needs_events = std::exchange(needs_events_, false) && !ready_.empty();
+    const bool needs_events = needs_events_ && !ready_.empty();
+    needs_events_ = false;
     if (!needs_events && behind_.empty()) {
       is_read_requested_ = false;
       read_ = {};

@@ -52,8 +52,12 @@ void LostEvents::add(std::uint64_t first, std::uint64_t last, std::uint64_t even
   if (events == 0) {
     return;
   }
-  from = from == 0 ? first : from;
-  to = last == 0 ? to : last;
+  if (from == 0) {
+    from = first;
+  }
+  if (last != 0) {
+    to = last;
+  }
   count += events;
 }
 

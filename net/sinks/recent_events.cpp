@@ -31,12 +31,16 @@ void RecentEvents::add(const event::Event& event, std::string_view line, bool is
     term_ = event.term;
     election_events_ = 0;
   }
-  const bool is_routine =
-      std::holds_alternative<event::NodeStat>(event.body) ||
-      (is_about_election(event.body) && ++election_events_ > election_events_max);
+  bool is_routine = std::holds_alternative<event::NodeStat>(event.body);
+  if (!is_routine && is_about_election(event.body)) {
+    ++election_events_;
+    is_routine = election_events_ > election_events_max;
+  }
   Ring& ring = is_routine ? routine_ : events_;
   position_ = std::max(position_, event.incarnation.value) + 1;
-  open_until_ = is_open ? position_ : open_until_;
+  if (is_open) {
+    open_until_ = position_;
+  }
   ring.bytes += text.size();
   ring.lines.push_back({position_, std::move(text)});
   for (; ring.bytes > ring.bytes_max; ring.lines.pop_front()) {
@@ -46,7 +50,9 @@ void RecentEvents::add(const event::Event& event, std::string_view line, bool is
 
 RecentEvents::Page RecentEvents::read(std::uint64_t position, bool is_open) const {
   const std::scoped_lock lock(mutex_);
-  position = position <= position_ ? position : 0;
+  if (position > position_) {
+    position = 0;
+  }
   auto event = std::ranges::upper_bound(events_.lines, position, {}, &Line::position);
   auto routine = std::ranges::upper_bound(
       routine_.lines, is_open ? position : std::max(position, open_until_), {}, &Line::position);
@@ -55,7 +61,9 @@ RecentEvents::Page RecentEvents::read(std::uint64_t position, bool is_open) cons
     const bool is_event_next =
         routine == routine_.lines.end() ||
         (event != events_.lines.end() && event->position < routine->position);
-    page.lines += (is_event_next ? event++ : routine++)->text;
+    auto& next = is_event_next ? event : routine;
+    page.lines += next->text;
+    ++next;
   }
   return page;
 }

@@ -287,7 +287,9 @@ std::optional<Lines> Runner::next_batch() {
          batch.text.size() + pending_.front().text.size() <= limits_.batch_bytes_max) {
     const Lines& next = pending_.front();
     batch.text += next.text;
-    batch.first_seq = batch.first_seq == 0 ? next.first_seq : batch.first_seq;
+    if (batch.first_seq == 0) {
+      batch.first_seq = next.first_seq;
+    }
     batch.last_seq = next.last_seq;
     batch.count += next.count;
     pending_bytes_ -= next.text.size();

@@ -102,8 +102,12 @@ void EventStream::Impl::add_line(const event::Event& event) {
   if (chunk.text.back() != '\n') {
     chunk.text.push_back('\n');
   }
-  chunk.first_seq = chunk.count == 0 || chunk.first_seq == 0 ? event.seq : chunk.first_seq;
-  chunk.last_seq = event.seq == 0 ? chunk.last_seq : event.seq;
+  if (chunk.count == 0 || chunk.first_seq == 0) {
+    chunk.first_seq = event.seq;
+  }
+  if (event.seq != 0) {
+    chunk.last_seq = event.seq;
+  }
   ++chunk.count;
   if (chunk.text.size() >= chunk_bytes) {
     push_chunk();
@@ -150,7 +154,9 @@ Stats EventStream::stats() const {
   Stats stats{.queued = impl_->queue.size(), .dropped = impl_->queue.lost()};
   for (const auto& sink : impl_->sinks) {
     stats.dropped += sink->lost();
-    stats.stall = stats.stall ? stats.stall : sink->stall();
+    if (!stats.stall) {
+      stats.stall = sink->stall();
+    }
   }
   return stats;
 }

@@ -170,7 +170,8 @@ void AsyncResolver::resolve(const std::string& host, std::uint16_t port, Callbac
         const auto shared = std::make_shared<Result>(std::move(result));
         boost::asio::post(*lookup->loop, [lookup, shared] {
           lookup->is_done = true;
-          if (const Callback notify = std::exchange(lookup->callback, nullptr)) {
+          const Callback notify = std::exchange(lookup->callback, nullptr);
+          if (notify) {
             notify(std::move(*shared));
           }
         });

@@ -80,7 +80,12 @@ int open_unix_listener(const ListenAddress& listen) {
 int open_tcp_listener(const ListenAddress& listen) {
   // The resolver may prefer ::1 for localhost, but clients expect to reach it at 127.0.0.1.
   const std::string& host = listen.address.host;
-  const char* name = host.empty() ? "0.0.0.0" : host == "localhost" ? "127.0.0.1" : host.c_str();
+  const char* name = host.c_str();
+  if (host.empty()) {
+    name = "0.0.0.0";
+  } else if (host == "localhost") {
+    name = "127.0.0.1";
+  }
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
   hints.ai_flags = AI_PASSIVE | AI_NUMERICSERV;

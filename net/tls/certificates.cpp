@@ -375,8 +375,9 @@ struct Certificates::Impl {
 
   void reload_if_due() {
     const unsigned requests = reload_requests;
-    if (std::exchange(reload_requests_seen, requests) != requests || has_separate_files() ||
+    if (reload_requests_seen != requests || has_separate_files() ||
         Clock::now() - last_reload >= reload_interval) {
+      reload_requests_seen = requests;
       reload();
     }
   }
@@ -394,7 +395,8 @@ struct Certificates::Impl {
       }
       logged_error.clear();
     } catch (const std::runtime_error& error) {
-      if (std::exchange(logged_error, error.what()) != error.what() || options.is_server) {
+      if (logged_error != error.what() || options.is_server) {
+        logged_error = error.what();
         options.log_warning(
             with_prefix(logged_error + "; the previous certificates remain in use"));
       }
@@ -410,14 +412,14 @@ struct Certificates::Impl {
 
   std::string summary() const {
     const std::size_t count = loaded.cas.size();
-    return fmt::format("{} trusted{}",
-                       count == 1 ? "1 CA is" : fmt::format("{} CAs are", count),
-                       loaded.own_certificate
-                           ? fmt::format(", {} was issued by {} and expires on {}",
-                                         loaded.own_file,
-                                         loaded.own_certificate->issuer,
-                                         format_day(loaded.own_certificate->not_after))
-                           : "");
+    std::string text = count == 1 ? "1 CA is trusted" : fmt::format("{} CAs are trusted", count);
+    if (loaded.own_certificate) {
+      text += fmt::format(", {} was issued by {} and expires on {}",
+                          loaded.own_file,
+                          loaded.own_certificate->issuer,
+                          format_day(loaded.own_certificate->not_after));
+    }
+    return text;
   }
 
   // Publishes the expiry dates and warns if one is near. Logs only when the text changes, which is
@@ -434,10 +436,15 @@ struct Certificates::Impl {
     const std::string ca_warning = loaded.cas.empty() ? "" : expiry_warning(ca_expiry, now);
     const std::string own_warning =
         loaded.own_certificate ? expiry_warning(loaded.own_certificate->not_after, now) : "";
-    const std::string warning = !ca_warning.empty()    ? names.ca + " " + ca_warning
-                                : !own_warning.empty() ? loaded.own_file + " " + own_warning
-                                                       : "";
-    if (std::exchange(logged_expiry, warning) != warning && !warning.empty()) {
+    std::string warning;
+    if (!ca_warning.empty()) {
+      warning = names.ca + " " + ca_warning;
+    } else if (!own_warning.empty()) {
+      warning = loaded.own_file + " " + own_warning;
+    }
+    const bool has_changed = logged_expiry != warning;
+    logged_expiry = warning;
+    if (has_changed && !warning.empty()) {
       const char* advice = has_separate_files() ? "; replace the file, which needs no restart"
                                                 : "; `graftd cert renew` issues a new one";
       options.log_warning(with_prefix(warning + advice));
@@ -530,8 +537,11 @@ std::optional<std::string> read_small_file(const std::string& path) {
   std::string text;
   std::array<char, 4096> buffer;
   ssize_t size = -1;
-  while (file >= 0 && text.size() < file_bytes_max &&
-         (size = ::read(file, buffer.data(), buffer.size())) > 0) {
+  while (file >= 0 && text.size() < file_bytes_max) {
+    size = ::read(file, buffer.data(), buffer.size());
+    if (size <= 0) {
+      break;
+    }
     text.append(buffer.data(), static_cast<std::size_t>(size));
   }
   const int error = size > 0 ? EFBIG : errno;

@@ -61,7 +61,7 @@ struct ClientSocket::Impl {
                                 static_cast<unsigned>(alpn_list.size())) == 0,
         "cannot start TLS");
     ERR_clear_error();
-    for (int result = 0; (result = SSL_do_handshake(ssl)) != 1;) {
+    for (int result = SSL_do_handshake(ssl); result != 1; result = SSL_do_handshake(ssl)) {
       if (const long error = SSL_get_verify_result(ssl); error != X509_V_OK) {
         ERR_clear_error();
         throw std::runtime_error("TLS handshake failed: " +

@@ -37,7 +37,8 @@ std::string to_utf8(const ASN1_STRING* string) {
 
 std::vector<std::string> name_entries(const X509_NAME* name, int nid) {
   std::vector<std::string> entries;
-  for (int pos = -1; (pos = X509_NAME_get_index_by_NID(name, nid, pos)) >= 0;) {
+  for (int pos = X509_NAME_get_index_by_NID(name, nid, -1); pos >= 0;
+       pos = X509_NAME_get_index_by_NID(name, nid, pos)) {
     entries.push_back(to_utf8(X509_NAME_ENTRY_get_data(X509_NAME_get_entry(name, pos))));
   }
   return entries;

@@ -333,8 +333,12 @@ std::optional<HandshakeResult> Session::handshake() {
   if (impl.ssl == nullptr && !impl.initialize()) {
     return HandshakeResult{.reason = "cannot start TLS: " + openssl::pop_error_reason()};
   }
-  if (impl.io.in_end > 0 && !std::exchange(impl.has_received, true) && is_client(impl.role) &&
-      impl.io.in.front() != SSL3_RT_HANDSHAKE && impl.io.in.front() != SSL3_RT_ALERT) {
+  const bool is_first_input = impl.io.in_end > 0 && !impl.has_received;
+  if (is_first_input) {
+    impl.has_received = true;
+  }
+  if (is_first_input && is_client(impl.role) && impl.io.in.front() != SSL3_RT_HANDSHAKE &&
+      impl.io.in.front() != SSL3_RT_ALERT) {
     return HandshakeResult{
         .status = HandshakeResult::Status::plaintext,
         .reason = impl.files().empty()

@@ -65,14 +65,19 @@ std::string describe_error_with_files(long verify_result,
           "all certificates are rejected because {} is unreadable or not a valid revocation list; "
           "replace the file",
           files.crl);
-    default:
-      return fmt::format("its certificate was rejected: {}; it must come from a CA in {}{}{}",
-                         X509_verify_cert_error_string(verify_result),
-                         files.ca.empty() ? "the system's trust store" : files.ca,
-                         host.empty() ? "" : " and be valid for " + host,
-                         verify_result == X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT
-                             ? ", and its subject must differ from the CA's"
-                             : "");
+    default: {
+      std::string text =
+          fmt::format("its certificate was rejected: {}; it must come from a CA in {}",
+                      X509_verify_cert_error_string(verify_result),
+                      files.ca.empty() ? "the system's trust store" : files.ca);
+      if (!host.empty()) {
+        text += " and be valid for " + host;
+      }
+      if (verify_result == X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT) {
+        text += ", and its subject must differ from the CA's";
+      }
+      return text;
+    }
   }
 }
 
