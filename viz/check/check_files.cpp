@@ -62,13 +62,18 @@ LinesByNode index_lines(std::string_view text, FileStats& stats) {
       nodes[stream_key(*event)].push_back(
           {event->incarnation, event->seq, event->hlc, record_number.value_or(0), line});
       ++stats.events;
-    } else if (stats.unparsed++ == 0) {
-      stats.first_unparsed_line = line_number;
+    } else {
+      if (stats.unparsed == 0) {
+        stats.first_unparsed_line = line_number;
+      }
+      ++stats.unparsed;
     }
   }
   for (auto& [name, lines] : nodes) {
     for (RecordedLine& line : lines) {
-      line.hlc = numbered ? HlcTime{static_cast<std::int64_t>(line.number), 0} : line.hlc;
+      if (numbered) {
+        line.hlc = HlcTime{static_cast<std::int64_t>(line.number), 0};
+      }
     }
     std::stable_sort(lines.begin(), lines.end(), [](const RecordedLine& a, const RecordedLine& b) {
       return std::pair(a.incarnation, a.seq) < std::pair(b.incarnation, b.seq);

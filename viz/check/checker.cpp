@@ -114,8 +114,8 @@ void ReorderBuffer::deliver(Node& node, Event event, const EventCallback& on_eve
   node.incarnation = event.incarnation;
   node.next_seq = event.seq + 1;
   // An event that was never recorded has no sequence number either.
-  event.lost_before =
-      std::max<std::uint64_t>(std::exchange(node.lost, 0), event.is_excerpt ? 1 : 0);
+  event.lost_before = std::max<std::uint64_t>(node.lost, event.is_excerpt ? 1 : 0);
+  node.lost = 0;
   event.duplicate_incarnation = std::exchange(node.duplicate_incarnation, false);
   on_event(std::move(event));
 }

@@ -167,7 +167,9 @@ class LinearizableKeys final : public Rule {
       on_invoke(event, *invoke, late, report);
     } else {
       Return result = std::get<Return>(event.body);
-      result.status = late ? "unknown" : result.status;
+      if (late) {
+        result.status = "unknown";
+      }
       on_return(event, result, report);
     }
   }
@@ -210,9 +212,13 @@ class LinearizableKeys final : public Rule {
       reset_key(key, report);
     }
     Call call{.operation = {.called = history_time(event, false)}, .id = event_id(event)};
-    call.operation.kind = invoke.kind == "put"   ? OperationKind::write
-                          : invoke.kind == "del" ? OperationKind::remove
-                                                 : OperationKind::read;
+    if (invoke.kind == "put") {
+      call.operation.kind = OperationKind::write;
+    } else if (invoke.kind == "del") {
+      call.operation.kind = OperationKind::remove;
+    } else {
+      call.operation.kind = OperationKind::read;
+    }
     if (call.operation.kind == OperationKind::write) {
       call.operation.value = invoke.value;
     }

@@ -224,7 +224,9 @@ class ElectionQuorum final : public Rule {
     for (const std::string& voter : election.votes) {
       const bool has_vote = received.votes.contains(voter);
       granted += has_vote ? 1U : 0U;
-      missing_voter = has_vote ? missing_voter : voter;
+      if (!has_vote) {
+        missing_voter = voter;
+      }
     }
     if (granted >= election.needed) {
       report.record_pass();

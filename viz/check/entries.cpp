@@ -14,8 +14,12 @@ std::optional<EntryTree::Fork> EntryTree::add(EntryId entry,
   std::optional<Fork> conflict;
   for (Fork& fork : slot->forks) {
     if (fork.log_hash == entry.log_hash) {
-      fork.term = fork.term == 0 ? entry.term : fork.term;
-      fork.prev_log_hash = fork.prev_log_hash ? fork.prev_log_hash : prev_log_hash;
+      if (fork.term == 0) {
+        fork.term = entry.term;
+      }
+      if (!fork.prev_log_hash) {
+        fork.prev_log_hash = prev_log_hash;
+      }
       return std::nullopt;
     }
     if (entry.term != 0 && fork.term == entry.term) {

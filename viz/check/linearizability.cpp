@@ -285,9 +285,10 @@ Linearizability LinearizationSearch::run() {
   linearize_forced();
   std::size_t node = history_[sentinel()].next;
   while (remaining_ > 0) {
-    if (steps_left_-- == 0) {
+    if (steps_left_ == 0) {
       return Linearizability::undecided;
     }
+    --steps_left_;
     const bool is_call = node != sentinel() && node % 2 == 0;
     if (is_call && try_linearize(node / 2)) {
       node = history_[sentinel()].next;

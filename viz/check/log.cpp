@@ -88,12 +88,13 @@ class LogMatching final : public Rule {
     const std::optional<EntryId>& last_entry = model.emitter(event).last_entry;
     std::uint64_t index = append.first;
     for (const EntryId& entry : append.entries) {
-      if (entry.index != index++) {
+      if (entry.index != index) {
         report.record_violation(
             fmt::format("{} appends {} out of order", event.node, format_entry(entry.index)),
             {event_id(event)});
         return;
       }
+      ++index;
     }
     if (!last_entry) {
       report.record_unknown(fmt::format("the end of the log of {} is not known", event.node),

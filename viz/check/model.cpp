@@ -90,9 +90,10 @@ void Model::record_entries(const Event& event) {
     std::uint64_t prev_log_hash = append->prev_log_hash;
     std::uint64_t index = append->first;
     for (const EntryId& entry : append->entries) {
-      if (entry.index != index++) {
+      if (entry.index != index) {
         break;  // The indexes are not consecutive, which LogMatching reports.
       }
+      ++index;
       record_entry(entry, prev_log_hash, ref);
       prev_log_hash = entry.log_hash;
     }
@@ -181,7 +182,8 @@ void Model::update(NodeModel& node, const Event& event, const Start& start) {
 
 void Model::update(NodeModel& node, const Event&, const Stat& stat) {
   node.applied = std::max(node.applied.value_or(0), stat.applied.value_or(0));
-  if (++applies_ % compact_every == 0) {
+  ++applies_;
+  if (applies_ % compact_every == 0) {
     compact();
   }
 }
@@ -233,7 +235,8 @@ void Model::update(NodeModel& node, const Event& event, const Commit& commit) {
 
 void Model::update(NodeModel& node, const Event&, const Apply& batch) {
   node.applied = batch.last;
-  if (++applies_ % compact_every == 0) {
+  ++applies_;
+  if (applies_ % compact_every == 0) {
     compact();
   }
 }

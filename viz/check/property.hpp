@@ -142,9 +142,12 @@ class DeferredChecks {
     std::erase_if(pending_, [&](const Pending& pending) {
       const bool expired = pending.since_us + timeout_us < model.now_us() || excess > 0;
       excess -= excess > 0 ? 1 : 0;
-      const WaitStatus wait = at_end    ? WaitStatus::end_of_stream
-                              : expired ? WaitStatus::timed_out
-                                        : WaitStatus::pending;
+      WaitStatus wait = WaitStatus::pending;
+      if (at_end) {
+        wait = WaitStatus::end_of_stream;
+      } else if (expired) {
+        wait = WaitStatus::timed_out;
+      }
       return try_resolve(pending.check, wait) || wait != WaitStatus::pending;
     });
   }

@@ -23,7 +23,8 @@ class WrittenValues {
     ++counts_[order_.back()];
     if (order_.size() > values_max) {
       const auto oldest = counts_.find(order_.front());
-      if (--oldest->second == 0) {
+      --oldest->second;
+      if (oldest->second == 0) {
         counts_.erase(oldest);
       }
       order_.pop_front();
