@@ -65,12 +65,21 @@ StartStage opening_stage(const store::DataDirectory& directory) {
       loaded == 0 ? size + " to read" : fmt::format("{} of {}", cli::format_bytes(loaded), size)};
 }
 
+const char* recovery_stage_name(const kv::StatusResponse& status) {
+  if (!status.leader) {
+    return "waiting for a leader";
+  }
+  if (status.integrity.condition > Condition::degraded) {
+    return "waiting for a repair, which can need the other voters to run";
+  }
+  if (status.caught_up) {
+    return "waiting for the other voters to join";
+  }
+  return "catching up with the leader";
+}
+
 StartStage recovery_stage(const kv::StatusResponse& status) {
-  const char* name = !status.leader ? "waiting for a leader"
-                     : status.integrity.condition > Condition::degraded
-                         ? "waiting for a repair, which can need the other voters to run"
-                     : status.caught_up ? "waiting for the other voters to join"
-                                        : "catching up with the leader";
+  const char* name = recovery_stage_name(status);
   return {name,
           fmt::format("applied entry {} of {}",
                       status.applied_index.value,

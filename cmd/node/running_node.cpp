@@ -66,22 +66,22 @@ nodelog::OperatorLog::Thresholds make_log_thresholds(const Options& options) {
 void log_node_start(const Options& options,
                     const raft::Identity& identity,
                     const std::string& mode) {
-  logging::log_info(
-      "started graftd",
-      {{"version", GRAFTD_VERSION},
-       {"mode", mode},
-       {"data_dir", options.data_directory},
-       {"cluster", identity.cluster.text},
-       {"incarnation", std::to_string(identity.incarnation.value)},
-       {"client_address", format_listen_addresses(options.http_listen)},
-       {"peer_address", identity.raft_address},
-       {"tls", options.client_uses_tls() ? "true" : "false"},
-       {"quota", cli::format_bytes(options.configured_quota_bytes())},
-       {"memory_quota", cli::format_bytes(options.quota_bytes)},
-       {"hint",
-        options.loopback_only
-            ? "listening on loopback only; use -certs or -insecure to accept remote connections"
-            : ""}});
+  const char* hint =
+      options.loopback_only
+          ? "listening on loopback only; use -certs or -insecure to accept remote connections"
+          : "";
+  logging::log_info("started graftd",
+                    {{"version", GRAFTD_VERSION},
+                     {"mode", mode},
+                     {"data_dir", options.data_directory},
+                     {"cluster", identity.cluster.text},
+                     {"incarnation", std::to_string(identity.incarnation.value)},
+                     {"client_address", format_listen_addresses(options.http_listen)},
+                     {"peer_address", identity.raft_address},
+                     {"tls", options.client_uses_tls() ? "true" : "false"},
+                     {"quota", cli::format_bytes(options.configured_quota_bytes())},
+                     {"memory_quota", cli::format_bytes(options.quota_bytes)},
+                     {"hint", hint}});
 }
 
 // `known_members` also has the members that an uncommitted entry removes, as after
@@ -223,8 +223,11 @@ RunningNode::RunningNode(const Options& options,
 
 void RunningNode::start(OpenedStore& opened) {
   peers_.call([this](peers::Network& network) { network.listen(options_.raft_listen); });
-  auth_.start(opened.stores.knows_users ? std::optional(std::exchange(logged_auth_, {}))
-                                        : std::nullopt);
+  std::optional<kv::AuthRecord> known_auth;
+  if (opened.stores.knows_users) {
+    known_auth = std::exchange(logged_auth_, {});
+  }
+  auth_.start(known_auth);
   member_.connect(std::move(opened.known_members));
   member_.publish(*liveness_.member);
   refresh_members();
@@ -425,8 +428,8 @@ void RunningNode::on_link(const NodeId& peer, peers::LinkState link, const std::
   if (replica_.configuration().contains(peer)) {
     report_change_soon();
   }
-  if (options_.policy.etcd_log_lines && link == peers::LinkState::up &&
-      !std::exchange(has_logged_link_, true)) {
+  if (options_.policy.etcd_log_lines && link == peers::LinkState::up && !has_logged_link_) {
+    has_logged_link_ = true;
     logging::log_unfiltered("established TCP streaming connection with remote peer",
                             {{"peer", peer.text}});
   }
@@ -517,9 +520,10 @@ void RunningNode::publish_report() {
 }
 
 void RunningNode::report_change_soon() {
-  if (std::exchange(is_report_outdated_, true)) {
+  if (is_report_outdated_) {
     return;
   }
+  is_report_outdated_ = true;
   change_timer_.expires_after(change_report_delay);
   change_timer_.async_wait([this](error_code error) {
     if (error || shutdown_.in_progress()) {
@@ -570,9 +574,9 @@ void RunningNode::on_tick() {
   const Timestamps time = read_clock();
   const Instant now = time.mono;
   const kv::StatusResponse status = replica_.status(now);
-  client_server_.on_tick(now,
-                         std::exchange(ticked_term_, status.term) != status.term ||
-                             !status.leader || status.is_recovering);
+  const bool is_new_term = ticked_term_ != status.term;
+  ticked_term_ = status.term;
+  client_server_.on_tick(now, is_new_term || !status.leader || status.is_recovering);
   largest_prefix_.on_tick(now, is_filling_fast(report_));
   report_health(status, time);
   liveness_.last_tick = now;

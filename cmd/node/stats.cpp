@@ -94,13 +94,15 @@ void StatsCollector::on_log_write_finished(Duration elapsed) {
 event::NodeStat StatsCollector::sample() {
   const sinks::Stats events = sources_.events.stats();
   const Duration cpu = cli::cpu_time();
-  const Duration used = cpu - std::exchange(cpu_time_, cpu);
+  const Duration used = cpu - cpu_time_;
+  cpu_time_ = cpu;
+  const Duration slowest_write = std::exchange(slowest_write_, Duration(0));
   return {.rss_bytes = cli::resident_bytes(),
           .cpu_percent =
               100.0 * static_cast<double>(used.count()) / static_cast<double>(interval.count()),
           .events_queued = events.queued,
           .events_dropped = events.dropped,
-          .sync_us_max = std::exchange(slowest_write_, Duration(0)).count()};
+          .sync_us_max = slowest_write.count()};
 }
 
 nodelog::OperatorLog::StatusSample StatsCollector::status_sample(const kv::StatusResponse& status,

@@ -27,9 +27,10 @@ class BackgroundTask {
   // is true.
   template <class Work, class Done>
   void start_if_idle(Work work, Done done) {
-    if (std::exchange(running_, true)) {
+    if (running_) {
       return;
     }
+    running_ = true;
     join();  // The previous thread has already posted its result.
     thread_ = std::thread([this, work = std::move(work), done = std::move(done)] {
       boost::asio::post(loop_, [this, done, result = work()] {

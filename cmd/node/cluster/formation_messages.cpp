@@ -393,11 +393,14 @@ Explanation template_for(const formation::Decision& decision,
   if (text->message != removal) {
     return {std::string(text->message), std::string(text->detail), text->exit_code};
   }
-  return {options.policy.etcd_log_lines ? "the member has been permanently removed from the cluster"
-                                        : std::string(removal),
+  const std::string message = options.policy.etcd_log_lines
+                                  ? "the member has been permanently removed from the cluster"
+                                  : std::string(removal);
+  const int exit_code = facts.has_join_flag && !view.is_running ? exit_rejected : 0;
+  return {message,
           "{name} was removed from cluster {cluster} (" + std::string(text->detail) +
               "), and is exiting; to rejoin, {replace}",
-          facts.has_join_flag && !view.is_running ? exit_rejected : 0};
+          exit_code};
 }
 
 }  // namespace
@@ -410,50 +413,54 @@ Explanation explain(const formation::Decision& decision,
   const formation::Report& evidence = decision.evidence;
   const std::string& force = options.name_of(Setting::force_new_cluster);
   Explanation explanation = template_for(decision, view, record, options);
+  const std::string peer_url = options.peer_urls.empty() ? "" : options.peer_urls.front();
+  const std::string errors_or_default =
+      errors.empty() ? "no address belongs to a running member" : errors;
+  const std::string failures = errors.empty() ? "" : " (" + errors + ")";
+  const std::string& best = evidence.etcd ? evidence.node.text : options.id.text;
+  const std::string undo =
+      view.etcd && view.etcd->is_fenced
+          ? fmt::format("if graftd has not served on any member, `{}` lets etcd start again",
+                        store::etcd::unfence_command(options.member_directory()))
+          : "nothing was modified, so etcd can be started again";
+  const std::string confirmation =
+      view.etcd ? fmt::format("{}={}",
+                              options.name_of(Setting::abandon_members),
+                              fmt::join(decision.members, ","))
+                : options.name_of(Setting::confirm_force) + "=" + view.cluster.text;
+  const char* rejoin_steps =
+      options.policy.joins_freely
+          ? " and start this node with -join or its usual -peers"
+          : ", run `etcdctl member remove` if this member is listed, and add it "
+            "again with `etcdctl member add` and the settings that it prints";
   explanation.detail = fmt::format(
       fmt::runtime(explanation.detail),
       fmt::arg("name", options.id.text),
       fmt::arg("cluster", view.cluster.text),
       fmt::arg("directory", options.data_directory),
-      fmt::arg("peer_url", options.peer_urls.empty() ? "" : options.peer_urls.front()),
+      fmt::arg("peer_url", peer_url),
       fmt::arg("peer", evidence.node.text),
       fmt::arg("address", evidence.endpoint.address),
       fmt::arg("other", evidence.cluster.text),
       fmt::arg("rejection", evidence.join_rejection),
       fmt::arg("member_id", decision.member_id),
-      fmt::arg("errors", errors.empty() ? "no address belongs to a running member" : errors),
-      fmt::arg("failures", errors.empty() ? "" : " (" + errors + ")"),
+      fmt::arg("errors", errors_or_default),
+      fmt::arg("failures", failures),
       fmt::arg("list", options.name_of(Setting::peers)),
       fmt::arg("members", fmt::to_string(fmt::join(decision.members, ","))),
-      fmt::arg("best", evidence.etcd ? evidence.node.text : options.id.text),
+      fmt::arg("best", best),
       fmt::arg("raddr", options.name_of(Setting::raddr)),
       fmt::arg("moved_from", options.name_of(Setting::moved_from)),
       fmt::arg("abandon", options.name_of(Setting::abandon_members)),
-      fmt::arg(
-          "undo",
-          view.etcd && view.etcd->is_fenced
-              ? fmt::format("if graftd has not served on any member, `{}` lets etcd start again",
-                            store::etcd::unfence_command(options.member_directory()))
-              : "nothing was modified, so etcd can be started again"),
+      fmt::arg("undo", undo),
       fmt::arg("force", force),
       fmt::arg("confirm", options.name_of(Setting::confirm_force)),
-      fmt::arg("confirmation",
-               view.etcd ? fmt::format("{}={}",
-                                       options.name_of(Setting::abandon_members),
-                                       fmt::join(decision.members, ","))
-                         : options.name_of(Setting::confirm_force) + "=" + view.cluster.text),
+      fmt::arg("confirmation", confirmation),
       fmt::arg("no_leader",
                "start the other members of its cluster or, if they are permanently lost, restart "
                "that node with " +
                    force),
-      fmt::arg(
-          "replace",
-          fmt::format("move {} aside{}",
-                      options.data_directory,
-                      options.policy.joins_freely
-                          ? " and start this node with -join or its usual -peers"
-                          : ", run `etcdctl member remove` if this member is listed, and add it "
-                            "again with `etcdctl member add` and the settings that it prints")));
+      fmt::arg("replace", fmt::format("move {} aside{}", options.data_directory, rejoin_steps)));
   return explanation;
 }
 

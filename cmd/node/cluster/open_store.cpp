@@ -132,10 +132,9 @@ class Opener {
     if (machine_.record().stage == Record::Stage::discarding) {
       discard_store();
     }
-    throw StartupError(explanation.exit_code,
-                       (explanation.exit_code == 0 ? explanation.message + ": " : "") +
-                           explanation.detail +
-                           (decision.rule == Rule::inconvertible ? etcd_.obstacle : ""));
+    const std::string heading = explanation.exit_code == 0 ? explanation.message + ": " : "";
+    const std::string obstacle = decision.rule == Rule::inconvertible ? etcd_.obstacle : "";
+    throw StartupError(explanation.exit_code, heading + explanation.detail + obstacle);
   }
 
   void tell_operator(const formation::Decision& decision, const Explanation& explanation) {
@@ -509,8 +508,11 @@ std::pair<formation::Decision, Explanation> StoredFormation::decide(const format
 }
 
 std::optional<Record> StoredFormation::take_changed_record() {
-  return std::exchange(saved_, machine_.record()) != machine_.record() ? std::optional(saved_)
-                                                                       : std::nullopt;
+  if (saved_ == machine_.record()) {
+    return std::nullopt;
+  }
+  saved_ = machine_.record();
+  return saved_;
 }
 
 OpenedStore open_store(const Options& options, StoredFormation& formation) {

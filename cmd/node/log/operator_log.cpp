@@ -31,6 +31,26 @@ std::string step_down_reason(std::string_view reason) {
   return reason == "forgot" ? std::string("stale-data") : std::string(reason);
 }
 
+logging::Level level_of(const replica::DiskSpaceChange& change) {
+  if (change.space == DiskSpace::enough) {
+    return logging::Level::info;
+  }
+  if (change.space == DiskSpace::low) {
+    return logging::Level::warn;
+  }
+  return logging::Level::error;
+}
+
+logging::Level level_of(const event::LogLine& line) {
+  if (line.level == "error") {
+    return logging::Level::error;
+  }
+  if (line.level == "warn") {
+    return logging::Level::warn;
+  }
+  return logging::Level::info;
+}
+
 }  // namespace
 
 OperatorLog::OperatorLog(NodeId self, Thresholds thresholds, RateLimiter::Logger logger)
@@ -107,7 +127,8 @@ void OperatorLog::log_leader(const NodeId& leader,
   if (last_leader_ && *last_leader_ != leader) {
     message.fields.emplace_back("previous_leader", last_leader_->text);
   }
-  if (std::exchange(leaderless_logged_at_, std::nullopt)) {
+  if (leaderless_logged_at_) {
+    leaderless_logged_at_.reset();
     message.fields.emplace_back("leaderless_for",
                                 duration_field(event.time.mono - leader_contact_at_));
   }
@@ -158,9 +179,7 @@ void OperatorLog::handle(const event::LogLine& line, const event::Event& event) 
   for (const auto& [key, value] : line.fields) {
     message.fields.emplace_back(key, value);
   }
-  const logging::Level level = line.level == "error"  ? logging::Level::error
-                               : line.level == "warn" ? logging::Level::warn
-                                                      : logging::Level::info;
+  const logging::Level level = level_of(line);
   if (line.module == "integrity") {
     return logging::log_at(level, message);  // A repair is never left out.
   }
@@ -199,26 +218,32 @@ void OperatorLog::on_link_change(const NodeId& id,
     return;
   }
   if (state != peers::LinkState::up) {
-    peer.since = std::exchange(peer.up, false) ? peer.silent_since.value_or(now) : peer.since;
+    if (peer.up) {
+      peer.up = false;
+      peer.since = peer.silent_since.value_or(now);
+    }
     peer.error = reason;
     return;
   }
-  if (std::exchange(peer.loss_logged, false)) {
+  if (peer.loss_logged) {
+    peer.loss_logged = false;
     log_peer_recovery(id, peer, now - peer.since, now);
   }
   peer.up = peer.was_connected = true;
 }
 
 void OperatorLog::on_disk_space_change(const replica::DiskSpaceChange& change, Instant now) {
-  const logging::Level level = change.space == DiskSpace::enough ? logging::Level::info
-                               : change.space == DiskSpace::low  ? logging::Level::warn
-                                                                 : logging::Level::error;
+  const logging::Level level = level_of(change);
   disk_was_full_ = disk_was_full_ || change.space == DiskSpace::none;
   limiter_.submit("space", level, disk_space_message(change), now);
 }
 
 void OperatorLog::on_log_written(Duration elapsed) {
-  if (std::exchange(disk_was_full_, false) || elapsed < thresholds_.slow_write) {
+  if (disk_was_full_) {
+    disk_was_full_ = false;
+    return;
+  }
+  if (elapsed < thresholds_.slow_write) {
     return;
   }
   ++slow_writes_;
@@ -242,8 +267,13 @@ void OperatorLog::log_peer_loss(const NodeId& id,
                                 logging::Message message,
                                 Instant now) {
   peer.is_flapping = peer.recovery_logged_at && !is_due(peer.recovery_logged_at, now);
-  const std::string dedup_key =
-      message.text + (peer.is_flapping ? " again" : "") + (peer.up ? std::string() : peer.error);
+  std::string dedup_key = message.text;
+  if (peer.is_flapping) {
+    dedup_key += " again";
+  }
+  if (!peer.up) {
+    dedup_key += peer.error;
+  }
   message.fields.insert(message.fields.begin(), logging::Field("peer", id.text));
   if (peer.is_flapping) {
     message.fields.emplace_back("flapping", "true");
@@ -284,16 +314,19 @@ void OperatorLog::check_silent_peers(const std::vector<kv::MemberStatus>& member
     const auto status = std::ranges::find(members, id, &kv::MemberStatus::id);
     const bool is_monitored = peer.up && status != members.end();
     if (!is_monitored || status->reachable) {
-      const Instant since = std::exchange(peer.silent_since, std::nullopt).value_or(now);
-      if (std::exchange(peer.silence_logged, false) && is_monitored) {
+      const Instant since = peer.silent_since.value_or(now);
+      const bool was_logged = peer.silence_logged;
+      peer.silent_since.reset();
+      peer.silence_logged = false;
+      if (was_logged && is_monitored) {
         log_peer_recovery(id, peer, now - since, now);
       }
       continue;
     }
     const Duration silence(std::max<std::int64_t>(status->last_contact_us, 0));
     peer.silent_since = peer.silent_since.value_or(now - silence);
-    if (now - *peer.silent_since >= thresholds_.peer_silent &&
-        !std::exchange(peer.silence_logged, true)) {
+    if (now - *peer.silent_since >= thresholds_.peer_silent && !peer.silence_logged) {
+      peer.silence_logged = true;
       const logging::Message message{"peer is connected but not responding",
                                      {{"silent_for", duration_field(now - *peer.silent_since)}}};
       log_peer_loss(id, peer, message, now);
@@ -371,12 +404,13 @@ logging::Message OperatorLog::no_leader_message(Duration duration) const {
 // events.
 void OperatorLog::check_event_delivery(const std::optional<EventStall>& stall, Instant now) {
   if (!stall) {
-    if (std::exchange(event_stall_logged_, false)) {
+    if (event_stall_logged_) {
+      event_stall_logged_ = false;
       limiter_.submit(
           "events", logging::Level::info, logging::Message{"event delivery resumed"}, now);
     }
-  } else if (stall->duration >= thresholds_.stalled_events &&
-             !std::exchange(event_stall_logged_, true)) {
+  } else if (stall->duration >= thresholds_.stalled_events && !event_stall_logged_) {
+    event_stall_logged_ = true;
     limiter_.submit("events",
                     logging::Level::warn,
                     logging::Message{"cannot deliver events; buffering the most recent",

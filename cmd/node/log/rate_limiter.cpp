@@ -63,7 +63,8 @@ void RateLimiter::emit(Topic& topic,
                        logging::Message message,
                        std::string dedup_key,
                        Instant now) {
-  const std::size_t suppressed = std::exchange(topic.suppressed, 0) + (topic.deferred ? 1U : 0U);
+  const std::size_t suppressed = topic.suppressed + (topic.deferred ? 1U : 0U);
+  topic.suppressed = 0;
   topic.deferred.reset();
   if (suppressed > 0) {
     message.fields.emplace_back("suppressed", suppressed);

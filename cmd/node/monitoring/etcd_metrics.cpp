@@ -126,9 +126,10 @@ MethodLabels labels_of_method(std::size_t index) {
   const std::size_t slash = method.name.rfind('/');
   const std::string_view service = method.name.substr(1, slash - 1);
   const bool streams_requests = service == "etcdserverpb.Watch" || service == "etcdserverpb.Lease";
-  const std::string_view type = !method.is_streaming ? "unary"
-                                : streams_requests   ? "bidi_stream"
-                                                     : "server_stream";
+  std::string_view type = "unary";
+  if (method.is_streaming) {
+    type = streams_requests ? "bidi_stream" : "server_stream";
+  }
   return {{"grpc_method", method.name.substr(slash + 1)},
           {"grpc_service", service},
           {"grpc_type", type}};
@@ -187,7 +188,12 @@ void add_request_durations(metrics::TextWriter& out, const MetricsInput& input) 
     }
     const std::string name(labels_of_method(index).method.second);
     const bool is_auth = name.starts_with("User") || name.starts_with("Role");
-    const std::string type = name == "Compact" ? "Compaction" : is_auth ? "Auth" + name : name;
+    std::string type = name;
+    if (name == "Compact") {
+      type = "Compaction";
+    } else if (is_auth) {
+      type = "Auth" + name;
+    }
     out.sample({{"success", "false"}, {"type", type}}, input.calls[index].failures);
     out.sample({{"success", "true"}, {"type", type}}, input.calls[index].successes);
   }

@@ -63,9 +63,13 @@ std::int64_t to_metric(std::uint64_t value) {
 }
 
 std::string describe_prefix(const std::optional<std::string>& prefix) {
-  return !prefix           ? ""
-         : prefix->empty() ? "all keys"
-                           : '"' + escape_controls(prefix->substr(0, 128)) + '"';
+  if (!prefix) {
+    return "";
+  }
+  if (prefix->empty()) {
+    return "all keys";
+  }
+  return '"' + escape_controls(prefix->substr(0, 128)) + '"';
 }
 
 std::string describe_client(const net::LoadTable::Entry& entry) {
@@ -102,8 +106,12 @@ void add_failures(const net::Activity::Outliers& outliers, health::MemberReport&
         std::ranges::find(report.failures, entry.error.code, &health::ClientFailure::code);
     if (known != report.failures.end()) {
       ++known->other_clients;
-    } else if (report.failures.size() < health::report_failures_max &&
-               ++codes_by_address[entry.client->address] <= health::report_failures_max / 2) {
+      continue;
+    }
+    std::size_t& codes = codes_by_address[entry.client->address];
+    ++codes;
+    if (report.failures.size() < health::report_failures_max &&
+        codes <= health::report_failures_max / 2) {
       report.failures.push_back({.code = entry.error.code,
                                  .count = to_metric(entry.count()),
                                  .client = entry.client->describe(),
@@ -148,9 +156,13 @@ void add_quota(const HealthReporter::Inputs& inputs, health::MemberReport& repor
   report.has_corrupt_alarm = quota.alarms.has(kv::AlarmType::corrupt);
   report.alarm.clear();
   if (quota.alarms.has(kv::AlarmType::no_space)) {
-    report.alarm = quota.is_strict                          ? "strict"
-                   : quota.alarms.has_persistent_no_space() ? "manual"
-                                                            : "automatic";
+    if (quota.is_strict) {
+      report.alarm = "strict";
+    } else if (quota.alarms.has_persistent_no_space()) {
+      report.alarm = "manual";
+    } else {
+      report.alarm = "automatic";
+    }
   }
   if (inputs.largest_prefix) {
     report.largest_prefix_percent = to_metric(inputs.largest_prefix->percent);
@@ -159,10 +171,11 @@ void add_quota(const HealthReporter::Inputs& inputs, health::MemberReport& repor
 }
 
 health::InjectedFault to_reported_fault(const peers::LinkFault& fault) {
+  const std::string_view rpc = fault.rpc == peers::RpcFilter::any ? "" : peers::name_of(fault.rpc);
   return {.peer = fault.peer.text,
           .is_outgoing = fault.direction != peers::LinkDirection::in,
           .is_incoming = fault.direction != peers::LinkDirection::out,
-          .rpc = std::string(fault.rpc == peers::RpcFilter::any ? "" : peers::name_of(fault.rpc)),
+          .rpc = std::string(rpc),
           .delay_us = (fault.delay + fault.jitter).count(),
           .has_jitter = fault.jitter > Duration::zero(),
           .loss_percent = fault.partition ? 100 : std::llround(100 * fault.drop)};
@@ -217,9 +230,10 @@ void add_integrity(const IntegrityStatus& status, WallInstant now, health::Membe
 
 // A write to a full disk includes the wait for free space.
 void HealthReporter::on_log_write_finished(Duration elapsed, Instant now) {
-  if (std::exchange(writing_since_, std::nullopt) && !is_disk_full_) {
+  if (writing_since_ && !is_disk_full_) {
     writes_.observe(std::min(elapsed, now - running_since_));
   }
+  writing_since_.reset();
 }
 
 void HealthReporter::on_pause(Duration length, Instant now) {
@@ -247,7 +261,9 @@ health::MemberReport HealthReporter::report(const Inputs& inputs) {
                               .address = status.http_address,
                               .leases = to_metric(status.leases),
                               .empty_leases = to_metric(status.empty_leases)};
-  if (std::exchange(is_disk_full_, status.disk_space == DiskSpace::none) && !is_disk_full_) {
+  const bool was_disk_full = is_disk_full_;
+  is_disk_full_ = status.disk_space == DiskSpace::none;
+  if (was_disk_full && !is_disk_full_) {
     writing_since_.reset();
   }
   add_warnings(inputs, result);
@@ -280,8 +296,8 @@ void HealthReporter::update_state(const Inputs& inputs, health::MemberReport& re
     report.pause_us = pause_.count();
     report.pause_age_us = age.count();
   }
-  const bool has_applied =
-      std::exchange(applied_index_, status.applied_index) != status.applied_index;
+  const bool has_applied = applied_index_ != status.applied_index;
+  applied_index_ = status.applied_index;
   if (!status.leader || status.integrity.condition > Condition::degraded ||
       (status.last_index <= status.applied_index && status.delayed_writes == 0)) {
     stalled_since_.reset();
@@ -327,11 +343,12 @@ void HealthReporter::add_unstarted(const Inputs& inputs, health::MemberReport& r
   report.unstarted.clear();
   for (const auto& [id, member] : inputs.members.unstarted) {
     const Instant since = unstarted_since_.try_emplace(id, now).first->second;
-    report.unstarted.push_back(
-        {.id = member.name.empty() ? fmt::format("{:x}", id) : member.name,
-         .peer_url = member.peer_urls.empty() ? "" : member.peer_urls.front(),
-         .is_learner = member.is_learner,
-         .waiting_us = (now - since).count()});
+    const std::string name = member.name.empty() ? fmt::format("{:x}", id) : member.name;
+    const std::string peer_url = member.peer_urls.empty() ? "" : member.peer_urls.front();
+    report.unstarted.push_back({.id = name,
+                                .peer_url = peer_url,
+                                .is_learner = member.is_learner,
+                                .waiting_us = (now - since).count()});
   }
 }
 

@@ -35,7 +35,8 @@ void LargestPrefix::on_tick(Instant now, bool is_filling_fast) {
     read_.reset();
     result_.reset();
   }
-  const bool has_risen = fullness > std::exchange(fullness_, fullness);
+  const bool has_risen = fullness > fullness_;
+  fullness_ = fullness;
   const bool is_due = now >= next_search_ && !read_;
   if (fullness >= Fullness::would_reject ? has_risen || is_due
                                          : (has_risen || is_filling_fast) && is_due) {
@@ -64,7 +65,9 @@ void LargestPrefix::run_slice() {
     const kv::Usage usage = std::move(read_->result());
     read_.reset();
     const bool is_first = total_bytes_ == 0;
-    total_bytes_ = is_first ? usage.total.bytes() : total_bytes_;
+    if (is_first) {
+      total_bytes_ = usage.total.bytes();
+    }
     if (!usage.largest.empty() && usage.largest.front().prefix != largest_.prefix &&
         (is_first || 4 * usage.largest.front().bytes() >= total_bytes_)) {
       largest_ = usage.largest.front();

@@ -80,11 +80,14 @@ void record_start(const std::string& path) {
                     count_oom_kills()};
   if (!recorded_runs.empty() && (" " + recorded_runs.back().exit).ends_with(' ')) {
     Run& last = recorded_runs.back();
-    last.exit +=
-        last.boot_id != current.boot_id ? "ended abruptly, and its machine was rebooted or replaced"
-        : last.oom_kills < current.oom_kills
-            ? "was killed, and the kernel's OOM killer was active on its machine during that run"
-            : "was killed without a shutdown, as by SIGKILL";
+    if (last.boot_id != current.boot_id) {
+      last.exit += "ended abruptly, and its machine was rebooted or replaced";
+    } else if (last.oom_kills < current.oom_kills) {
+      last.exit +=
+          "was killed, and the kernel's OOM killer was active on its machine during that run";
+    } else {
+      last.exit += "was killed without a shutdown, as by SIGKILL";
+    }
   }
   recorded_runs.push_back(current);
   std::string text;
@@ -120,9 +123,13 @@ void record_exit(std::string_view how) {
 void report_restarts(health::MemberReport& report) {
   std::int64_t age_us = *report.uptime_us;  // Of the start of run `i`.
   std::int64_t gap_us = 0;
-  for (std::size_t i = recorded_runs.size(); i-- > 1 && age_us < health::restart_window_us;) {
+  for (std::size_t runs_left = recorded_runs.size();
+       runs_left > 1 && age_us < health::restart_window_us;
+       --runs_left) {
+    const std::size_t i = runs_left - 1;
     const Run& previous = recorded_runs[i - 1];
-    if (++report.restarts == 1) {
+    ++report.restarts;
+    if (report.restarts == 1) {
       report.last_exit = previous.exit;
       report.was_exit_clean = previous.exit.ends_with(clean_exit);
     } else if (previous.exit != report.last_exit && report.earlier_exit.empty()) {

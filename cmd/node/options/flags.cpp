@@ -778,6 +778,19 @@ Flags read_settings(const Source& source, Options& options) {
 }
 
 }  // namespace flag_table
+
+cli::Flag& declare_flag(cli::Command& command,
+                        const flag_table::Row& row,
+                        const std::string& help) {
+  if (row.field.placeholder.empty()) {
+    return command.flag(row.flag, command.make_state<bool>(), help);
+  }
+  if (row.field.is_repeatable) {
+    return command.option(row.flag, command.make_state<std::vector<std::string>>(), help);
+  }
+  return command.option(row.flag, command.make_state<std::string>(), help);
+}
+
 }  // namespace
 
 const std::string& Options::name_of(Setting setting) const {
@@ -800,11 +813,7 @@ void declare_flags(cli::Command& command) {
     if (!field.default_text.empty()) {
       help += fmt::format(" (default {})", field.default_text);
     }
-    cli::Flag& flag =
-        field.placeholder.empty() ? command.flag(row.flag, command.make_state<bool>(), help)
-        : field.is_repeatable
-            ? command.option(row.flag, command.make_state<std::vector<std::string>>(), help)
-            : command.option(row.flag, command.make_state<std::string>(), help);
+    cli::Flag& flag = declare_flag(command, row, help);
     flag.placeholder(field.placeholder).set_group(row.group);
     if (row.help == flag_table::unstable) {
       flag.hide();

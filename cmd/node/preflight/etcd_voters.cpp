@@ -91,10 +91,14 @@ Finding compare_voters(EtcdVoters& voters) {
     std::this_thread::sleep_for(std::chrono::seconds(round > 0 ? 1 : 0));
     KvHashes found = request_hashes(voters, 0);
     latest = found.revisions;
-    first = round == 0 ? latest : first;
+    if (round == 0) {
+      first = latest;
+    }
     const std::int64_t common = std::ranges::min(latest);
     // etcd refuses to hash a compacted revision that is given by its number, even the latest.
-    found = are_equal(latest) ? found : request_hashes(voters, common);
+    if (!are_equal(latest)) {
+      found = request_hashes(voters, common);
+    }
     if (common == 0 || std::ranges::min(found.revisions) == 0 || !are_equal(found.compacted)) {
       continue;
     }
@@ -102,8 +106,11 @@ Finding compare_voters(EtcdVoters& voters) {
       return {Severity::ok, fmt::format("{} have the same data", fmt::join(voters.names, ", "))};
     }
     // An unfinished compaction can change a hash, so one mismatch proves nothing.
-    if (!are_equal(found.hashes) && ++mismatches > 1) {
-      return report_difference(voters, "have, at one revision, the hashes", found.hashes);
+    if (!are_equal(found.hashes)) {
+      ++mismatches;
+      if (mismatches > 1) {
+        return report_difference(voters, "have, at one revision, the hashes", found.hashes);
+      }
     }
   }
   if (latest == first && std::ranges::min(latest) > 0 && !are_equal(latest)) {

@@ -340,6 +340,16 @@ Finding check_advertised_address(const std::string& flag,
   return {Severity::ok, "the advertised address is " + address};
 }
 
+const char* listen_error_advice(int error) {
+  if (error == EADDRINUSE) {
+    return "find the process with `ss -ltnp` and stop it, or choose another port";
+  }
+  if (error == EACCES) {
+    return "ports below 1024 require privileges; choose another port";
+  }
+  return "use an address of this machine, or 0.0.0.0 for all interfaces";
+}
+
 Finding check_port(const std::string& flag, const HostPort& endpoint) {
   const std::string address = to_string(endpoint);
   const auto found = net::resolve_host(endpoint.host, endpoint.port, resolve_timeout);
@@ -357,10 +367,7 @@ Finding check_port(const std::string& flag, const HostPort& endpoint) {
   if (error == 0) {
     return {Severity::ok, address + " is free"};
   }
-  const std::string advice =
-      error == EADDRINUSE ? "find the process with `ss -ltnp` and stop it, or choose another port"
-      : error == EACCES   ? "ports below 1024 require privileges; choose another port"
-                          : "use an address of this machine, or 0.0.0.0 for all interfaces";
+  const std::string advice = listen_error_advice(error);
   return {Severity::error,
           fmt::format("{}: cannot listen on {}: {}; {}",
                       flag,
@@ -693,9 +700,12 @@ Findings check_directory(const Options& options) {
   if (const std::string unrelated_files = unrelated_files_message(path); !unrelated_files.empty()) {
     return {{Severity::warning, unrelated_files}, check_free_space(existing, options)};
   }
-  const char* state = !exists                                       ? " will be created"
-                      : has_store_files(options.member_directory()) ? " contains a node's data"
-                                                                    : " can be used";
+  const char* state = " can be used";
+  if (!exists) {
+    state = " will be created";
+  } else if (has_store_files(options.member_directory())) {
+    state = " contains a node's data";
+  }
   return {{Severity::ok, path + state}, check_free_space(existing, options)};
 }
 

@@ -81,7 +81,8 @@ void AuthStateUpdater::start(const std::optional<kv::AuthRecord>& logged) {
 void AuthStateUpdater::refresh() {
   const auth::AuthSource source =
       replica_.has_recovered() ? auth::AuthSource::cluster : auth::AuthSource::own_log;
-  if (std::exchange(source_, source) != source || replica_.auth().revision > revision_) {
+  if (source_ != source || replica_.auth().revision > revision_) {
+    source_ = source;
     revision_ = replica_.auth().revision;
     service_.update_state(source, replica_.auth());
     warn_if_insecure();
@@ -133,9 +134,11 @@ void AuthStateUpdater::warn_if_insecure() const {
 event::LogLine log_audit_record(const auth::AuditRecord& record) {
   const bool is_allowed = record.is_allowed();
   const std::string count = record.count > 1 ? std::to_string(record.count) : "";
-  event::LogLine line{.level = is_allowed ? "info" : "warn",
+  const char* level = is_allowed ? "info" : "warn";
+  const char* message = is_allowed ? "audit: request allowed" : "audit: request denied";
+  event::LogLine line{.level = level,
                       .module = "audit",
-                      .message = is_allowed ? "audit: request allowed" : "audit: request denied",
+                      .message = message,
                       .fields = {{"who", record.user},
                                  {"from", record.remote_address},
                                  {"what", record.action},

@@ -104,9 +104,13 @@ Instant to_instant(std::chrono::steady_clock::time_point time) {
 auth::AccessPolicy access_policy_of(const Options& options) {
   const bool allows_plaintext =
       options.has_plain_client_listener || (options.insecure && !options.certs_directory.empty());
-  return {.tls_mode = !options.client_uses_tls() ? auth::TlsMode::disabled
-                      : allows_plaintext         ? auth::TlsMode::optional
-                                                 : auth::TlsMode::required,
+  auth::TlsMode tls_mode = auth::TlsMode::required;
+  if (!options.client_uses_tls()) {
+    tls_mode = auth::TlsMode::disabled;
+  } else if (allows_plaintext) {
+    tls_mode = auth::TlsMode::optional;
+  }
+  return {.tls_mode = tls_mode,
           .rules = options.policy.access,
           .certificates_name_users =
               options.policy.access.certificates_always_name_users || options.client_cert_auth,

@@ -53,7 +53,7 @@ int count_log_files(const std::string& directory) {
   const auto exists = [&](const char* name) {
     return access((directory + name).c_str(), F_OK) == 0;
   };
-  return (exists("/raft.db") ? 1 : 0) + (exists("/raft2.db") ? 1 : 0);
+  return static_cast<int>(exists("/raft.db")) + static_cast<int>(exists("/raft2.db"));
 }
 
 // Returns an eighth of the reserve, or less if the volume is hardly larger than the reserve.
@@ -161,8 +161,13 @@ void LogWriterThread::check_space(bool out_of_space) const {
 void ValueReaderThreads::submit(kv::SharedValueLoad load) {
   const bool is_small =
       load->values.size() <= 2 && load->values.front().size() < kv::load_batch_bytes;
-  net::Worker& worker = load->is_urgent ? urgent_ : is_small ? small_ : large_;
-  const bool accepted = worker.submit([this, load = std::move(load)] {
+  net::Worker* worker = &large_;
+  if (load->is_urgent) {
+    worker = &urgent_;
+  } else if (is_small) {
+    worker = &small_;
+  }
+  const bool accepted = worker->submit([this, load = std::move(load)] {
     try {
       load->only_verifies ? verify_all(load->values) : store::values::load_all(load->values);
       done_({load});
@@ -300,7 +305,9 @@ std::optional<replica::DiskSpaceChange> DiskSpaceMonitor::check(bool out_of_spac
     return std::nullopt;
   }
   checked_at_ = now;
-  if (const int count = count_log_files(path_); count < std::exchange(log_files_, count)) {
+  const int previous_log_files = log_files_;
+  log_files_ = count_log_files(path_);
+  if (log_files_ < previous_log_files) {
     store::abort_on_failed_write(
         path_,
         std::runtime_error("the log was deleted while this node was running, so "

@@ -24,12 +24,13 @@ void HeapMaintainer::on_tick(const Revisions& revisions) {
   if (!stats) {
     return;
   }
-  const bool is_growing =
-      stats->allocated >= std::exchange(allocated_, stats->allocated) + heap_growth_bytes_min;
+  const bool is_growing = stats->allocated >= allocated_ + heap_growth_bytes_min;
+  allocated_ = stats->allocated;
   // A growing heap is likely to fill its gaps without help.
   const std::uint64_t tolerated = std::max(heap_gap_bytes_min, allocated_ / (is_growing ? 6 : 32));
   unmovable_gap_bytes_ = std::min(unmovable_gap_bytes_, gap_bytes(*stats));
-  const bool is_idle = std::exchange(revision_, revisions.current) == revisions.current;
+  const bool is_idle = revision_ == revisions.current;
+  revision_ = revisions.current;
   if (!pass_ && (is_idle || revisions.compacted != compacted_) &&
       gap_bytes(*stats) > unmovable_gap_bytes_ + tolerated) {
     pass_ = Pass{.allocated_at_start = allocated_, .compacted = revisions.compacted};
@@ -49,7 +50,8 @@ void HeapMaintainer::schedule_slice() {
 void HeapMaintainer::run_slice() {
   const auto deadline = std::chrono::steady_clock::now() + defragmentation_slice;
   const store::DenseAllocationScope dense;
-  while (replica_.relocate(pass_->next_part++)) {
+  while (replica_.relocate(pass_->next_part)) {
+    ++pass_->next_part;
     if (std::chrono::steady_clock::now() >= deadline) {
       return schedule_slice();
     }
@@ -62,7 +64,9 @@ void HeapMaintainer::finish_pass() {
   const store::HeapStats stats = store::read_heap_stats().value();
   const bool has_shrunk = stats.allocated + heap_gap_bytes_min < pass_->allocated_at_start;
   unmovable_gap_bytes_ = has_shrunk ? 0 : gap_bytes(stats);
-  compacted_ = has_shrunk ? compacted_ : pass_->compacted;
+  if (!has_shrunk) {
+    compacted_ = pass_->compacted;
+  }
   pass_.reset();
 }
 

@@ -54,9 +54,10 @@ void Scrubber::run_step(Part& part) {
     part.started_at = now.wall;
     part.next_pass = now.mono + period_;
   }
-  if (part.started_at == WallInstant{} || std::exchange(part.is_busy, true)) {
+  if (part.started_at == WallInstant{} || part.is_busy) {
     return;
   }
+  part.is_busy = true;
   const auto done = [this, &part, executor = timer_.get_executor()](bool is_complete) {
     boost::asio::post(executor, [this, &part, is_complete] {
       part.is_busy = false;
