@@ -79,8 +79,11 @@ StateMachine::ApplyResult StateMachine::apply_decoded(Index index, std::string_v
     version_ = change->configuration.version;
     quota_.set_limit(change->configuration);
   } else if (const auto* set_alarm = std::get_if<SetAlarm>(&*command)) {
-    set_alarm->is_active ? quota_.alarms().raise(set_alarm->alarm)
-                         : quota_.alarms().disarm(set_alarm->alarm);
+    if (set_alarm->is_active) {
+      quota_.alarms().raise(set_alarm->alarm);
+    } else {
+      quota_.alarms().disarm(set_alarm->alarm);
+    }
   } else if (!std::holds_alternative<OpenSession>(*command)) {
     leases_.apply(std::get<LeaseCheckpoint>(*command));
   }

@@ -540,8 +540,11 @@ void Replica::Impl::on_values_loaded(StepContext& ctx, const ValuesLoaded& loade
       write && pending_.contains(write.mapped())) {
     pending_.set_phase(write.mapped(), phase::Queued{});
     pending_.mark_inputs_intact(write.mapped());
-    loaded.has_failed ? responder_.respond(ctx, write.mapped(), failure)
-                      : dispatch(ctx, write.mapped());
+    if (loaded.has_failed) {
+      responder_.respond(ctx, write.mapped(), failure);
+    } else {
+      dispatch(ctx, write.mapped());
+    }
   }
   read_views_.on_loaded(ctx, loaded, failure);
   snapshot_sender_.on_loaded(ctx, loaded);

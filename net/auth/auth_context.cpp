@@ -165,7 +165,11 @@ void AuthContext::authenticate(AuthCallback done, Duration timeout) {
   }
   const Instant deadline = authorizer_.now() + timeout;
   auto resume = [self = shared_from_this(), done = std::move(done)](const AuthResult& failure) {
-    failure ? done(failure) : self->refresh_and_authenticate(done);
+    if (failure) {
+      done(failure);
+    } else {
+      self->refresh_and_authenticate(done);
+    }
   };
   if (required_source() == AuthSource::cluster) {
     return authorizer_.refresh_state(deadline, std::move(resume));
@@ -186,7 +190,11 @@ void AuthContext::refresh_and_authenticate(AuthCallback done) {
   }
   authorizer_.try_refresh_state(
       requester(), [self = shared_from_this(), done = std::move(done)](const AuthResult& failure) {
-        failure ? done(failure) : self->finish_authentication(done);
+        if (failure) {
+          done(failure);
+        } else {
+          self->finish_authentication(done);
+        }
       });
 }
 
@@ -519,14 +527,25 @@ void AuthContext::resubmit(PendingRequest&& pending) {
   const bool has_newer_state = authorizer_.current_state().revision > pending.auth_revision;
   AuthCallback next = [self = shared_from_this(),
                        pending = std::move(pending)](const AuthResult& error) mutable {
-    error ? pending.done(make_response(*error)) : self->authorize(std::move(pending));
+    if (error) {
+      pending.done(make_response(*error));
+    } else {
+      self->authorize(std::move(pending));
+    }
   };
   auto identify = [self = shared_from_this(), next = std::move(next)](const AuthResult& failure) {
     const bool is_unidentified = self->has_token() && self->user_.empty();
-    is_unidentified && !failure ? self->finish_authentication(next) : next(failure);
+    if (is_unidentified && !failure) {
+      self->finish_authentication(next);
+    } else {
+      next(failure);
+    }
   };
-  has_newer_state ? identify(std::nullopt)
-                  : authorizer_.refresh_state(deadline, std::move(identify));
+  if (has_newer_state) {
+    identify(std::nullopt);
+  } else {
+    authorizer_.refresh_state(deadline, std::move(identify));
+  }
 }
 
 // ---- Revocation and audit log ----

@@ -206,12 +206,16 @@ void check_password(const AuthOperation& op, const LoginRequest& login, const To
 }  // namespace
 
 void read_auth_state(const AuthOperation& op, std::function<void(const ActiveAuthState&)> done) {
-  op.context->authorizer().refresh_state(
-      op.deadline, on_success(op, [op, done = std::move(done)] {
-        const auto active = op.context->authorizer().service().current_state();
-        const AuthResult error = op.context->authorize_route();
-        error ? op.fail(op.context->audit_denial(*error)) : done(*active);
-      }));
+  op.context->authorizer().refresh_state(op.deadline, on_success(op, [op, done = std::move(done)] {
+                                           const auto active =
+                                               op.context->authorizer().service().current_state();
+                                           const AuthResult error = op.context->authorize_route();
+                                           if (error) {
+                                             op.fail(op.context->audit_denial(*error));
+                                           } else {
+                                             done(*active);
+                                           }
+                                         }));
 }
 
 void update_auth_state(const AuthOperation& op,
@@ -294,9 +298,11 @@ void log_in(const AuthOperation& op, const LoginRequest& login, const TokenCallb
     }
     check_password(op, login, done);
   });
-  authorizer.current_state().source == AuthSource::cluster
-      ? authorizer.try_refresh_state(op.context->requester(), on_refreshed)
-      : authorizer.refresh_state(op.deadline, on_refreshed);
+  if (authorizer.current_state().source == AuthSource::cluster) {
+    authorizer.try_refresh_state(op.context->requester(), on_refreshed);
+  } else {
+    authorizer.refresh_state(op.deadline, on_refreshed);
+  }
 }
 
 }  // namespace graftd::auth

@@ -32,7 +32,11 @@ RequestMeter::~RequestMeter() {
   record_.requests = std::max<std::uint64_t>(record_.requests, 1);
   Activity& activity = account_->budget().activity();
   activity.log_access(record_);
-  record_.is_stream ? report_stream() : activity.add(record_);
+  if (record_.is_stream) {
+    report_stream();
+  } else {
+    activity.add(record_);
+  }
 }
 
 void RequestMeter::set_range(std::string_view from,

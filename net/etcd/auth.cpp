@@ -79,7 +79,11 @@ struct AuthCall {
     auth::read_auth_state(op, [call = *this, fill](const auth::ActiveAuthState& active) {
       ProtoResponse response;
       const auth::AuthResult error = fill(active, response);
-      error ? call.op.fail(*error) : call.send_response(std::move(response));
+      if (error) {
+        call.op.fail(*error);
+      } else {
+        call.send_response(std::move(response));
+      }
     });
   }
 
@@ -281,8 +285,11 @@ void handle_user_add(ServiceContext& context,
   const auto add = [call, rules, name = request.name()](const std::string& hash) {
     call.update_state([=](auth::AuthState& state) { return add_user(state, name, hash, rules); });
   };
-  request.options().no_password() ? add("")
-                                  : auth::hash_new_password(call.op, request.password(), add);
+  if (request.options().no_password()) {
+    add("");
+  } else {
+    auth::hash_new_password(call.op, request.password(), add);
+  }
 }
 
 void handle_user_get(ServiceContext& context,

@@ -70,8 +70,11 @@ void with_local_members(ServiceContext& context,
                  [self = context.shared_from_this(), respond, callback = std::move(callback)](
                      const replica::ClientResponse& result) {
                    const auto* members = std::get_if<kv::MembersResponse>(&result.body);
-                   members != nullptr ? callback(*self, result, *members)
-                                      : respond(to_grpc_status(result.body));
+                   if (members != nullptr) {
+                     callback(*self, result, *members);
+                   } else {
+                     respond(to_grpc_status(result.body));
+                   }
                  });
 }
 
@@ -148,9 +151,11 @@ void change_member(ServiceContext& context,
   context.submit(
       change,
       [caller = context.shared_from_this(), respond, send](const replica::ClientResponse& result) {
-        std::holds_alternative<kv::AppliedResponse>(result.body)
-            ? with_local_members(*caller, respond, send)
-            : respond(member_change_status(result.body));
+        if (std::holds_alternative<kv::AppliedResponse>(result.body)) {
+          with_local_members(*caller, respond, send);
+        } else {
+          respond(member_change_status(result.body));
+        }
       });
 }
 
@@ -182,7 +187,11 @@ void handle_member_list(ServiceContext& context,
   authorizer.refresh_state(
       authorizer.now() + ServiceContext::request_timeout,
       [self = context.shared_from_this(), respond](const auth::AuthResult& failure) {
-        failure ? respond(to_grpc_status(*failure)) : send_member_list(*self, true, respond);
+        if (failure) {
+          respond(to_grpc_status(*failure));
+        } else {
+          send_member_list(*self, true, respond);
+        }
       });
 }
 

@@ -251,8 +251,11 @@ void authenticate_gateway_request(const std::shared_ptr<ServiceContext>& context
        .owner = request.account,
        .done = [weak = std::weak_ptr(context), method, auth_context, admission](
                    const std::optional<grpc::Status>& error) {
-         error ? admission.reject(denial_response(*method, *error))
-               : authenticate_call(weak.lock(), method, auth_context, admission);
+         if (error) {
+           admission.reject(denial_response(*method, *error));
+         } else {
+           authenticate_call(weak.lock(), method, auth_context, admission);
+         }
        }});
 }
 

@@ -78,7 +78,11 @@ void Handler::await_start(const CallOptions& options) {
        .account = context_->account(),
        .owner = weak_from_this(),
        .done = if_alive([this, requires_leader](const std::optional<grpc::Status>& error) {
-         error ? abort(*error) : start(requires_leader);
+         if (error) {
+           abort(*error);
+         } else {
+           start(requires_leader);
+         }
        })});
 }
 
@@ -97,14 +101,22 @@ void Handler::start(bool requires_leader) {
         std::make_shared<std::function<void()>>(if_alive([this] { abort(no_leader_error()); }));
     context_->bind_to_leader(on_leader_lost_);
   }
-  awaits_election ? await_election() : authenticate();
+  if (awaits_election) {
+    await_election();
+  } else {
+    authenticate();
+  }
 }
 
 void Handler::await_election() {
   auth::Authorizer& authorizer = context_->authorizer();
   authorizer.refresh_state(authorizer.now() + context_->options().election_timeout,
                            if_alive([this](const auth::AuthResult& failure) {
-                             failure ? abort(no_leader_error()) : authenticate();
+                             if (failure) {
+                               abort(no_leader_error());
+                             } else {
+                               authenticate();
+                             }
                            }));
 }
 

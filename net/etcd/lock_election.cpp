@@ -138,9 +138,11 @@ void read_contenders(ServiceContext& context,
       contenders.add(kv);
     }
     pages.advance(page->result);
-    pages.has_next()
-        ? read_contenders(*self, pages.next_request(), std::move(contenders), std::move(done))
-        : done(contenders);
+    if (pages.has_next()) {
+      read_contenders(*self, pages.next_request(), std::move(contenders), std::move(done));
+    } else {
+      done(contenders);
+    }
   };
   context.submit(std::move(request),
                  std::move(on_page),
@@ -231,7 +233,11 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
 
   // After a compaction the waiters are read again; any other failure ends the wait.
   void on_failure(const kv::Response& body) {
-    is_compacted(body) ? read_waiters() : finish(to_grpc_status(body));
+    if (is_compacted(body)) {
+      read_waiters();
+    } else {
+      finish(to_grpc_status(body));
+    }
   }
 
   void withdraw() {
@@ -269,7 +275,11 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
             const replica::ClientResponse& result) {
           const auto* put = std::get_if<kv::TxnResponse>(&result.body);
           if (const auto self = weak.lock()) {
-            put != nullptr ? self->on_key_written(*put) : self->finish(to_grpc_status(result.body));
+            if (put != nullptr) {
+              self->on_key_written(*put);
+            } else {
+              self->finish(to_grpc_status(result.body));
+            }
           } else if (put != nullptr && put->result.succeeded) {
             withdraw_key(*context, own_key, put->revision);
           }
@@ -307,9 +317,11 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
       return finish(grpc::Status{grpc::StatusCode::unknown, "mutex: session is expired"});
     }
     must_withdraw_ = waiters.predecessor.has_value();
-    waiters.predecessor
-        ? await_delete(waiters.predecessor->key, waiters.range()->revision.next(), waiters.result)
-        : finish(waiters.result);
+    if (waiters.predecessor) {
+      await_delete(waiters.predecessor->key, waiters.range()->revision.next(), waiters.result);
+    } else {
+      finish(waiters.result);
+    }
   }
 
   void await_delete(const std::string& predecessor_key,
@@ -336,7 +348,11 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
     const std::optional<service::WatchOutput> output = is_watching_ ? watch_->next() : std::nullopt;
     if (output) {
       is_watching_ = false;
-      output->error ? on_failure(*output->error) : read_waiters();
+      if (output->error) {
+        on_failure(*output->error);
+      } else {
+        read_waiters();
+      }
     }
     return output.has_value();
   }
@@ -463,7 +479,11 @@ class ObserveHandler final : public StreamHandler<pb::LeaderRequest, pb::LeaderR
 
   // After a compaction the current candidates are read; any other failure ends the stream.
   void on_failure(const kv::Response& body) {
-    is_compacted(body) ? read_candidates() : finish(to_grpc_status(body));
+    if (is_compacted(body)) {
+      read_candidates();
+    } else {
+      finish(to_grpc_status(body));
+    }
   }
 
   // Reads the candidates as of `revision`, so that no leader and no proclaimed value is skipped.
@@ -521,8 +541,11 @@ class ObserveHandler final : public StreamHandler<pb::LeaderRequest, pb::LeaderR
     const std::optional<service::WatchOutput> output =
         is_watching_ && is_writable() ? watch_->next() : std::nullopt;
     if (output) {
-      output->error ? on_failure(*output->error)
-                    : read_candidates(output->events.front()->revision);
+      if (output->error) {
+        on_failure(*output->error);
+      } else {
+        read_candidates(output->events.front()->revision);
+      }
     }
     return output.has_value();
   }

@@ -34,9 +34,11 @@ void when_recovered(ServiceContext& context, const Responder<ProtoResponse>& res
         }
         self->submit(kv::TxnRequest{.txn = {}, .consistency = kv::ReadConsistency::local},
                      [self, respond, next](const replica::ClientResponse& read) {
-                       std::holds_alternative<kv::TxnResponse>(read.body)
-                           ? when_recovered(*self, respond, next)
-                           : respond(to_grpc_status(read.body));
+                       if (std::holds_alternative<kv::TxnResponse>(read.body)) {
+                         when_recovered(*self, respond, next);
+                       } else {
+                         respond(to_grpc_status(read.body));
+                       }
                      });
       });
 }
@@ -77,9 +79,11 @@ void list_alarms(ServiceContext& context,
   context.submit(
       kv::MembersRequest{},
       [self = context.shared_from_this(), respond, fill](const replica::ClientResponse& result) {
-        std::holds_alternative<kv::MembersResponse>(result.body)
-            ? with_status(*self, respond, fill)
-            : respond(to_grpc_status(result.body));
+        if (std::holds_alternative<kv::MembersResponse>(result.body)) {
+          with_status(*self, respond, fill);
+        } else {
+          respond(to_grpc_status(result.body));
+        }
       });
 }
 
@@ -115,9 +119,11 @@ void raise_alarm(ServiceContext& context,
   context.submit(
       kv::AlarmRequest{alarm, true},
       [self = context.shared_from_this(), alarm, respond](const replica::ClientResponse& result) {
-        std::holds_alternative<kv::AppliedResponse>(result.body)
-            ? find_alarm(*self, alarm, respond)
-            : respond(to_grpc_status(result.body));
+        if (std::holds_alternative<kv::AppliedResponse>(result.body)) {
+          find_alarm(*self, alarm, respond);
+        } else {
+          respond(to_grpc_status(result.body));
+        }
       });
 }
 
@@ -133,9 +139,11 @@ void disarm_alarm(ServiceContext& context,
     }
     self->submit(kv::AlarmRequest{alarm, false},
                  [respond, found](const replica::ClientResponse& result) {
-                   std::holds_alternative<kv::AppliedResponse>(result.body)
-                       ? respond(found)
-                       : respond(to_grpc_status(result.body));
+                   if (std::holds_alternative<kv::AppliedResponse>(result.body)) {
+                     respond(found);
+                   } else {
+                     respond(to_grpc_status(result.body));
+                   }
                  });
   };
   find_alarm(context, alarm, disarm);
@@ -193,7 +201,11 @@ void handle_alarm(ServiceContext& context,
   const auto admin = context.auth_context()->requiring(auth::RequiredPermission::admin);
   admin->authenticate(
       [self = context.for_client(admin), change, alarm, respond](const auth::AuthResult& error) {
-        error ? respond(to_grpc_status(*error)) : change(*self, alarm, respond);
+        if (error) {
+          respond(to_grpc_status(*error));
+        } else {
+          change(*self, alarm, respond);
+        }
       });
 }
 

@@ -210,8 +210,11 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
     });
     // A client without access neither learns the revision nor causes work in the replica.
     const auth::AuthResult denial = client().authorize_route();
-    denial ? context().authorizer().post_error(*denial, std::move(execute))
-           : context().watch_feed()->read_revisions(oldest_start, std::move(execute));
+    if (denial) {
+      context().authorizer().post_error(*denial, std::move(execute));
+    } else {
+      context().watch_feed()->read_revisions(oldest_start, std::move(execute));
+    }
   }
 
   void execute_requests(std::size_t count, const replica::ClientResponse& state) {
@@ -224,7 +227,11 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
       QueuedRequest request = std::move(requests_.front());
       requests_.pop_front();
       if (request.kind == pb::WatchRequest::kCreateRequest) {
-        is_denied ? end_watch(no_watch, *error, state) : create(std::move(request), state);
+        if (is_denied) {
+          end_watch(no_watch, *error, state);
+        } else {
+          create(std::move(request), state);
+        }
       } else if (request.kind == pb::WatchRequest::kProgressRequest && !is_denied) {
         start_progress(state.revisions.current);
       } else if (request.kind == pb::WatchRequest::kCancelRequest &&
@@ -353,7 +360,11 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
     net::OutputParts response =
         std::exchange(sending_->response, {events_field, wire_format()}).finish(head);
     bytes = 0;
-    head.fragment() ? charge_for_sending() : sending_.reset();
+    if (head.fragment()) {
+      charge_for_sending();
+    } else {
+      sending_.reset();
+    }
     send_parts(std::move(response));
     return true;
   }

@@ -24,7 +24,11 @@ class GrpcProtocol final : public http2::Protocol {
   void clear_header() override { std::ignore = std::exchange(header_, {}); }
 
   void add_field(std::string_view name, std::string_view value) override {
-    name == "user-agent" ? account_.name_user_agent(value) : header_.add(name, value);
+    if (name == "user-agent") {
+      account_.name_user_agent(value);
+    } else {
+      header_.add(name, value);
+    }
   }
 
   bool recognizes_header() const override { return header_.is_grpc(); }

@@ -143,7 +143,11 @@ void Session::serve() {
     }
     reject(std::move(*rejection));
   } else if (std::holds_alternative<RequestReader::Http2Preface>(result)) {
-    is_over_limit_ ? reject_connection() : upgrade_to_http2();
+    if (is_over_limit_) {
+      reject_connection();
+    } else {
+      upgrade_to_http2();
+    }
   } else {
     read();
   }
@@ -494,7 +498,11 @@ void Session::respond(std::uint64_t request_id, Response response, net::Charge r
   } else {
     request_memory.reset();
   }
-  response.deferred ? defer_response(std::move(response)) : send(std::move(response));
+  if (response.deferred) {
+    defer_response(std::move(response));
+  } else {
+    send(std::move(response));
+  }
 }
 
 void Session::defer_response(Response response) {
@@ -563,7 +571,11 @@ void Session::on_write(boost::system::error_code ec, std::size_t size) {
     return close();
   }
   writer_.consume(size);
-  writer_.unwritten().empty() ? on_written() : write_async();
+  if (writer_.unwritten().empty()) {
+    on_written();
+  } else {
+    write_async();
+  }
 }
 
 void Session::on_written() {
@@ -608,7 +620,11 @@ void Session::finish_response(SteadyClock::time_point now) {
     socket_.shrink_buffers();
   }
   // A pipelined request waits for the next loop iteration, so that other connections get a turn.
-  state_->handling_sessions > 0 || !reader_.buffered().empty() ? schedule_read() : read();
+  if (state_->handling_sessions > 0 || !reader_.buffered().empty()) {
+    schedule_read();
+  } else {
+    read();
+  }
 }
 
 void Session::request_next_chunk() {

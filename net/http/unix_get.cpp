@@ -54,7 +54,11 @@ struct UnixGet::Impl : std::enable_shared_from_this<Impl> {
     }
     arm_timer(timeout > Duration(0) ? timeout : header_timeout);
     socket.async_connect(Local::endpoint(path), [self = shared_from_this()](const error_code& ec) {
-      ec ? self->finish(ec.message()) : self->send();
+      if (ec) {
+        self->finish(ec.message());
+      } else {
+        self->send();
+      }
     });
   }
 
@@ -75,7 +79,11 @@ struct UnixGet::Impl : std::enable_shared_from_this<Impl> {
                              boost::asio::buffer(request),
                              [self = shared_from_this()](const error_code& ec, std::size_t) {
                                self->sent = true;
-                               ec ? self->finish(ec.message()) : self->read();
+                               if (ec) {
+                                 self->finish(ec.message());
+                               } else {
+                                 self->read();
+                               }
                              });
   }
 
@@ -87,7 +95,11 @@ struct UnixGet::Impl : std::enable_shared_from_this<Impl> {
     socket.async_read_some(boost::asio::buffer(buffer),
                            [self = shared_from_this()](const error_code& ec, std::size_t size) {
                              self->reading = false;
-                             ec ? self->on_read_error(ec) : self->on_read(size);
+                             if (ec) {
+                               self->on_read_error(ec);
+                             } else {
+                               self->on_read(size);
+                             }
                            });
   }
 

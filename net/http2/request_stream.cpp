@@ -46,7 +46,11 @@ std::size_t RequestStream::own_bytes() const { return sizeof(*this) + request_ov
 
 void RequestStream::check_deadlines() {
   const TimePoint now = connection().now();
-  now > linger_until_ ? reset(NGHTTP2_NO_ERROR) : request_->check_deadline(now);
+  if (now > linger_until_) {
+    reset(NGHTTP2_NO_ERROR);
+  } else {
+    request_->check_deadline(now);
+  }
 }
 
 // ---- the request ----

@@ -24,7 +24,11 @@ void LazyTimer::arm() {
       return;
     }
     armed_deadline_ = Instant::max();
-    deadline_ > deadline ? set(deadline_) : on_expiry_();
+    if (deadline_ > deadline) {
+      set(deadline_);
+    } else {
+      on_expiry_();
+    }
   });
 }
 

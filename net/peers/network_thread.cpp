@@ -120,7 +120,11 @@ Callbacks NetworkThread::make_network_callbacks() {
 }
 
 void NetworkThread::run_on_network(net::Mailbox::Task task) {
-  has_thread_ ? to_network_.post(std::move(task)) : task();
+  if (has_thread_) {
+    to_network_.post(std::move(task));
+  } else {
+    task();
+  }
 }
 
 void NetworkThread::send(raft::Message message) {

@@ -88,7 +88,11 @@ void Stream::tls_handshake(std::shared_ptr<tls::Certificates> certificates,
                "exactly the successful handshakes with member certificates yield a peer identity");
         self->peer_identity_ = handshake.peer_identity;
         if (!self->closed_) {
-          handshake.required_source.empty() ? done(handshake) : self->check_source(handshake, done);
+          if (handshake.required_source.empty()) {
+            done(handshake);
+          } else {
+            self->check_source(handshake, done);
+          }
         }
       });
 }

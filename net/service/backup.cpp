@@ -100,7 +100,8 @@ void BackupStream::on_leases(const kv::LeasesResponse& response,
     return done(&failure);
   }
   pin_ = result.pin;
-  manifest_.revisions = last_seen_ = result.revisions;
+  last_seen_ = result.revisions;
+  manifest_.revisions = result.revisions;
   auth_ = response.auth;
   for (const kv::LeaseStatus& lease : response.leases) {
     manifest_.leases.emplace_back(lease.id, lease.ttl);
@@ -162,7 +163,11 @@ void BackupStream::next_chunk(ChunkCallback on_chunk) {
     self->read([self, on_chunk](const replica::ClientResponse* failure) {
       self->output_ = self->writer_->take_output();
       self->output_offset_ = 0;
-      failure != nullptr ? on_chunk(std::nullopt) : self->next_chunk(on_chunk);
+      if (failure != nullptr) {
+        on_chunk(std::nullopt);
+      } else {
+        self->next_chunk(on_chunk);
+      }
     });
   };
   if (!has_concurrent_writes_ || pause_budget_ < pause_duration ||
@@ -275,7 +280,11 @@ bool BackupStream::add_changes(const kv::WatchBatch& batch) {
     return true;
   }
   const bool is_consistent = writer_->end_pass();
-  writer_->is_finished() ? end_turn() : begin_pass();
+  if (writer_->is_finished()) {
+    end_turn();
+  } else {
+    begin_pass();
+  }
   return is_consistent;
 }
 

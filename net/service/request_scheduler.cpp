@@ -281,8 +281,11 @@ void RequestScheduler::start_waiting(Lane& lane) {
     }
     const Size size = measure(call.request);  // The keys may have grown in the meantime.
     Lane* current_lane = lane_for(call, size);
-    current_lane == &lane ? start(&lane, std::move(call), size)
-                          : start_or_enqueue(std::move(call), size);
+    if (current_lane == &lane) {
+      start(&lane, std::move(call), size);
+    } else {
+      start_or_enqueue(std::move(call), size);
+    }
   }
   lane.is_starting = false;
 }

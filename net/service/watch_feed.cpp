@@ -299,7 +299,11 @@ void WatchFeed::on_poll_result(const replica::ClientResponse& result) {
   if (response == nullptr || watch_count_ == 0) {
     return stop();
   }
-  resume_at_ == 0 ? trim_recent() : drop_later_parts();
+  if (resume_at_ == 0) {
+    trim_recent();
+  } else {
+    drop_later_parts();
+  }
   if (response->batch.events.empty()) {
     encoded_events_.release_unused();
   }

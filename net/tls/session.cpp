@@ -188,7 +188,11 @@ struct Session::Impl {
     if (!Verifier::report_rejection_to(ssl, rejected_certificate)) {
       return false;
     }
-    is_client(role) ? SSL_set_connect_state(ssl) : SSL_set_accept_state(ssl);
+    if (is_client(role)) {
+      SSL_set_connect_state(ssl);
+    } else {
+      SSL_set_accept_state(ssl);
+    }
     const bool requires_member = is_peer_role(role) && files().empty();
     SSL_set_verify(ssl, verify_mode(), requires_member ? verify_member : nullptr);
     if (!is_client(role)) {

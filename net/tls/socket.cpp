@@ -135,7 +135,11 @@ struct Socket<Executor>::HandshakeOperation : std::enable_shared_from_this<Hands
         asio::buffer(space.data(), space.size()),
         [self = this->shared_from_this()](const error_code& error, std::size_t size) {
           self->session->commit_input(size);
-          error ? self->finish(self->session->disconnect_result()) : self->run_step();
+          if (error) {
+            self->finish(self->session->disconnect_result());
+          } else {
+            self->run_step();
+          }
         });
   }
 
@@ -169,7 +173,11 @@ struct Socket<Executor>::HandshakeOperation : std::enable_shared_from_this<Hands
     if (result && (!error || result->status != HandshakeResult::Status::established)) {
       return finish(*result);
     }
-    error ? finish(session->disconnect_result()) : receive();
+    if (error) {
+      finish(session->disconnect_result());
+    } else {
+      receive();
+    }
   }
 
   void finish(const HandshakeResult& handshake) {
@@ -211,7 +219,11 @@ void Socket<Executor>::async_handshake(
   operation->is_peer = is_peer_role(role);
   handshake_operation_ = operation;
   tls_.reset();
-  is_client(role) ? operation->run_step() : operation->peek();
+  if (is_client(role)) {
+    operation->run_step();
+  } else {
+    operation->peek();
+  }
 }
 
 template <class Executor>
@@ -247,7 +259,11 @@ void Socket<Executor>::write_tls(const BufferArray& buffers,
   socket_.async_wait(
       TcpSocket::wait_write,
       [this, buffers, pending = std::move(completion)](const error_code& error) mutable {
-        error ? pending->complete({error}) : write_tls(buffers, std::move(pending));
+        if (error) {
+          pending->complete({error});
+        } else {
+          write_tls(buffers, std::move(pending));
+        }
       });
 }
 

@@ -113,7 +113,11 @@ void Server::Impl::create_http_server() {
         const auto self = weak.lock();
         std::optional<http::Response> rejection =
             self ? self->authorize(request) : http::busy_error("vizor is shutting down");
-        rejection ? admission.reject(*std::move(rejection)) : admission.accept();
+        if (rejection) {
+          admission.reject(*std::move(rejection));
+        } else {
+          admission.accept();
+        }
       });
   http_server->on_websocket(websocket_path, [weak](std::unique_ptr<http::WebSocket> socket) {
     if (const auto self = weak.lock()) {

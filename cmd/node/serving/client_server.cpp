@@ -319,7 +319,11 @@ void HttpRouter::authenticate(const http::Request& request, const http::Admissio
   const AuthContextPtr auth_context = make_auth_context(request, required);
   auth_context->authenticate(
       [auth_context, admission](const auth::AuthResult& error) {
-        error ? admission.reject(rest::render_failure(*error)) : admission.accept(auth_context);
+        if (error) {
+          admission.reject(rest::render_failure(*error));
+        } else {
+          admission.accept(auth_context);
+        }
       },
       rest::timeout_of(request, limits_));
 }
@@ -387,8 +391,11 @@ void HttpRouter::render_next() {
     next.respond(std::move(response));
     authorizer_.post([this] { render_next(); });
   };
-  next.route.kind == rest::RouteKind::metrics ? callbacks_.metrics(finish)
-                                              : finish(rest::render_local(next.route, node_info_));
+  if (next.route.kind == rest::RouteKind::metrics) {
+    callbacks_.metrics(finish);
+  } else {
+    finish(rest::render_local(next.route, node_info_));
+  }
 }
 
 void HttpRouter::handle_chaos_request(http::Request&& request, http::Responder&& respond) {

@@ -24,7 +24,7 @@ void write_backup(const kv::StateMachine& data,
   }
   store::etcd::SnapshotWriter writer(std::move(manifest));
   const auto flush = [&] {
-    for (std::vector<kv::Value> values; !(values = writer.missing_values()).empty();) {
+    for (auto values = writer.missing_values(); !values.empty(); values = writer.missing_values()) {
       store::values::load_all(values);
       writer.add_values(values);
       write(writer.take_output());
@@ -43,11 +43,14 @@ void write_backup(const kv::StateMachine& data,
       const kv::RangeResult page = data.range(keys);
       add(page.kvs);
       has_more = page.more;
-      keys.range.from = has_more ? *kv::single_key_range(page.kvs.back().key).to : "";
+      if (has_more) {
+        keys.range.from = *kv::single_key_range(page.kvs.back().key).to;
+      }
     }
-    for (bool has_more = true; has_more; flush()) {
-      has_more = writer.write_keys();
+    while (writer.write_keys()) {
+      flush();
     }
+    flush();
     for (Revision next = writer.first_revision(); next <= data.revisions().current;) {
       const kv::WatchBatch batch = data.watch_events(kv::prefix_range(""), next, false);
       add(batch.events);

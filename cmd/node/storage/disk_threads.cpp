@@ -169,7 +169,11 @@ void ValueReaderThreads::submit(kv::SharedValueLoad load) {
   }
   const bool accepted = worker->submit([this, load = std::move(load)] {
     try {
-      load->only_verifies ? verify_all(load->values) : store::values::load_all(load->values);
+      if (load->only_verifies) {
+        verify_all(load->values);
+      } else {
+        store::values::load_all(load->values);
+      }
       done_({load});
     } catch (const store::values::DamagedValueError& error) {
       on_damage_({integrity::Fault::values, error.what()});

@@ -138,8 +138,11 @@ void MembershipController::advance_changes(StepContext& ctx) {
                                    "start them before you change the membership"});
     } else if (const auto* join = std::get_if<kv::JoinRequest>(&request)) {
       const std::uint64_t claimed = claimed_member_id(raft_.configuration(), *join);
-      claimed != 0 ? advance_claim(ctx, pending_id, *join, claimed)
-                   : advance_join(ctx, pending_id, *join);
+      if (claimed != 0) {
+        advance_claim(ctx, pending_id, *join, claimed);
+      } else {
+        advance_join(ctx, pending_id, *join);
+      }
     } else {
       advance_member_change(ctx, pending_id, std::get<kv::MemberChangeRequest>(request));
     }
