@@ -56,7 +56,8 @@ Survey Formation::begin_survey(Instant now, const View& view) {
   surveyed_at_ = now;
   queried_entry_ = view.disputed_entry;
   if (!searching_since_) {
-    searching_since_ = hopeful_at_ = now;
+    searching_since_ = now;
+    hopeful_at_ = now;
   }
   if (view.etcd) {
     if (etcd_members_.empty()) {
@@ -419,7 +420,8 @@ raft::LogWrite append_first_entries(raft::RecoveredLog& log,
   Position last = log.entries.empty() ? log.base : position_of(log.entries.back());
   const Term term = std::max(log.hard_state.term, last.term).next();
   raft::LogWrite write;
-  write.hard_state = log.hard_state = {term, std::nullopt};
+  log.hard_state = {term, std::nullopt};
+  write.hard_state = log.hard_state;
   const auto append = [&](const Payload& payload) {
     write.entries.push_back({.index = last.index.next(),
                              .term = term,

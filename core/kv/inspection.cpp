@@ -190,7 +190,8 @@ PrefixUsage& UsageTotals::segment_of(std::string_view key) {
   std::string_view prefix = key.substr(0, start + segment_bytes_max);
   std::string_view group = prefix;
   if (const std::size_t slash = prefix.find('/', start + 1); slash != std::string_view::npos) {
-    group = prefix = prefix.substr(0, slash + 1);
+    prefix = prefix.substr(0, slash + 1);
+    group = prefix;
   } else if (const std::size_t end = prefix.find_first_of("-_:.0123456789", start + 1);
              options_.groups_names && end != std::string_view::npos) {
     group = prefix.substr(0, is_digit(prefix[end]) ? end : end + 1);

@@ -197,7 +197,8 @@ void Raft::become_leader(StepContext& ctx) {
                std::max(options_.election_timeout, options_.disk_stall_timeout));
   leader.quorum_check_due = ctx.now.mono + leader.quorum_timeout;
   leader.successor_search_due = ctx.now.mono + options_.election_timeout;
-  leader.last_index_at_check = leader.last_index_at_previous_check = leader.noop_index;
+  leader.last_index_at_previous_check = leader.noop_index;
+  leader.last_index_at_check = leader.last_index_at_previous_check;
   for (const auto& [id, member] : configuration().members) {
     if (id == self_) {
       continue;

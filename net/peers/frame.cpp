@@ -63,7 +63,8 @@ void append_frame(std::string_view payload, std::string& out) {
 
 std::span<char> FrameDecoder::input_buffer() {
   if (begin_ == end_) {
-    begin_ = end_ = 0;
+    begin_ = 0;
+    end_ = 0;
     if (buffer_.size() > retained_buffer_bytes_max) {
       std::string().swap(buffer_);  // Assignment would keep the capacity.
     }

@@ -103,7 +103,8 @@ std::optional<http::Response> parse_read_options(const RouteRequest& input,
     }
     request.at_time = WallInstant(Duration(*time_ns / 1000));
   }
-  request.keys_only = input.format.keys_only = find_parameter(input, "keys") != nullptr;
+  input.format.keys_only = find_parameter(input, "keys") != nullptr;
+  request.keys_only = input.format.keys_only;
   return std::nullopt;
 }
 

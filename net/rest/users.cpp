@@ -284,7 +284,11 @@ void handle_set_user(const AuthCall& call) {
       return error || hash.empty() ? error : auth::set_password(state, name, hash);
     });
   };
-  password ? auth::hash_new_password(call.op, *password, update_user) : update_user("");
+  if (password) {
+    auth::hash_new_password(call.op, *password, update_user);
+  } else {
+    update_user("");
+  }
 }
 
 void handle_remove_user(const AuthCall& call) {

@@ -87,7 +87,8 @@ void WatchFeed::update_header(const replica::ClientResponse& response) {
 void WatchFeed::start() {
   if (!is_running_) {
     is_running_ = true;
-    start_revision_ = end_revision_ = header_.revisions.current.next();
+    end_revision_ = header_.revisions.current.next();
+    start_revision_ = end_revision_;
     request_slice();
   }
 }

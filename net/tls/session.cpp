@@ -310,7 +310,8 @@ std::span<char> Session::input_buffer() {
     io.in.resize(std::clamp(4 * io.in.size(), io_bytes_min, size_max));
   }
   if (io.in_begin == io.in_end) {
-    io.in_begin = io.in_end = 0;
+    io.in_begin = 0;
+    io.in_end = 0;
   }
   return std::span(io.in).subspan(io.in_end);
 }
@@ -462,7 +463,8 @@ void Session::shrink_input_buffer() {
   BioBuffers& io = impl_->io;
   if (io.in.size() > io_bytes_small && io.in_begin == io.in_end) {
     std::string(io_bytes_small, '\0').swap(io.in);
-    io.in_begin = io.in_end = 0;
+    io.in_begin = 0;
+    io.in_end = 0;
   }
 }
 

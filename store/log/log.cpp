@@ -237,9 +237,11 @@ void LogStore::Impl::begin_segment() {
 void LogStore::Impl::switch_to(std::unique_ptr<Segment> next, Index first) {
   log->previous = std::exchange(log->current, std::move(next));
   log->first_in_current = first;
-  segment_bytes = wal_entry_bytes = 0;
+  segment_bytes = 0;
+  wal_entry_bytes = 0;
   checkpoint_threshold = wal_pages_max;
-  maintenance_postponed_until = recorded_wal_pages = 0;
+  maintenance_postponed_until = 0;
+  recorded_wal_pages = 0;
   is_identity_file_stale = true;
   try_with_space([&] { record_segment(); });
 }
@@ -251,7 +253,8 @@ void LogStore::Impl::record_segment() {
     rewrite_metadata_rows(statements(), log->identity, row(), base);
     transaction.commit();
     write_identity_file(directory, *log, false);
-    wal_is_new = is_identity_file_stale = false;
+    wal_is_new = false;
+    is_identity_file_stale = false;
   }
 }
 
@@ -261,11 +264,13 @@ void LogStore::Impl::checkpoint() {
   if (can_checkpoint(directory, *log->current) &&
       try_with_space([&] { database().checkpoint(); })) {
     checkpoint_threshold = wal_pages_max;
-    maintenance_postponed_until = recorded_wal_pages = 0;
+    maintenance_postponed_until = 0;
+    recorded_wal_pages = 0;
     wal_entry_bytes = 0;
     wal_is_new = true;
   } else {
-    checkpoint_threshold = maintenance_postponed_until = database().wal_pages() + retry_pages;
+    maintenance_postponed_until = database().wal_pages() + retry_pages;
+    checkpoint_threshold = maintenance_postponed_until;
   }
 }
 

@@ -62,7 +62,8 @@ OpenedStore create_restored_store(store::DataDirectory& directory,
   snapshot.state_machine = std::move(data);
   write_snapshot(snapshot, opened.stores.state, directory.path_of("state.db"));
   raft::LogWrite compaction;
-  compaction.compact_to = opened.recovered.base = position;
+  compaction.compact_to = position;
+  opened.recovered.base = position;
   opened.recovered.entries.clear();
   opened.stores.log.write(compaction);
   return opened;

@@ -229,7 +229,8 @@ void OperatorLog::on_link_change(const NodeId& id,
     peer.loss_logged = false;
     log_peer_recovery(id, peer, now - peer.since, now);
   }
-  peer.up = peer.was_connected = true;
+  peer.up = true;
+  peer.was_connected = true;
 }
 
 void OperatorLog::on_disk_space_change(const replica::DiskSpaceChange& change, Instant now) {

@@ -191,7 +191,8 @@ void History::relocate(std::size_t first, std::size_t count) {
 }
 
 void History::restart_at(Revision revision) {
-  compacted_ = retained_ = revision;
+  compacted_ = revision;
+  retained_ = revision;
   changes_.clear();
   revision_starts_.clear();
   digests_before_.clear();

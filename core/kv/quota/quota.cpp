@@ -53,7 +53,8 @@ void Quota::on_compacted(Revision compacted) {
 
 void Quota::clear_history() {
   totals_before_.clear();
-  total_before_compacted_ = total_through_compacted_ = total_;
+  total_before_compacted_ = total_;
+  total_through_compacted_ = total_;
 }
 
 void Quota::discard_before(Revision retained) {

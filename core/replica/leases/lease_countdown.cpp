@@ -9,8 +9,11 @@ void LeaseCountdown::start(const kv::Leases& leases, Instant now) {
     stop();
   } while (!timers_.empty());
   is_started_ = true;
-  advanced_at_ = next_slice_at_ = now;
-  clock_ = started_at_ = logged_clock_ = leases.clock();
+  advanced_at_ = now;
+  next_slice_at_ = now;
+  logged_clock_ = leases.clock();
+  clock_ = logged_clock_;
+  started_at_ = logged_clock_;
   next_check_ = clock_ + check_interval();
   next_inherited_ = LeaseId{};
   inherit_next(leases);
@@ -47,7 +50,8 @@ void LeaseCountdown::stop() {
   if (!is_started_ && timers_.empty()) {
     return;
   }
-  is_started_ = is_running_ = false;
+  is_started_ = false;
+  is_running_ = false;
   next_inherited_.reset();
   renewals_.clear();
   const auto free_slice = [](auto& items) {
