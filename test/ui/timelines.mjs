@@ -7,10 +7,10 @@ const read = (name) => JSON.parse(readFileSync(new URL(`timelines/${name}.json`,
 
 /**
  * idle: a healthy cluster. killed: the leader was just killed. partition: the old leader is
- * partitioned. nine: nine nodes. etcd: derived from etcd's logs.
+ * partitioned. nine: nine nodes. slow_disk: a finished recording, in the past tense.
  */
 export const TIMELINES = Object.fromEntries(
-  ["idle", "killed", "partition", "nine", "etcd"].map((name) => [name, read(name)]));
+  ["idle", "killed", "partition", "nine", "slow_disk"].map((name) => [name, read(name)]));
 
 /** The timeline before any node has reported. */
 export const EMPTY_TIMELINE = { members: [],

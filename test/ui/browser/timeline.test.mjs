@@ -16,7 +16,7 @@ import { until, waitForText } from "./helpers.mjs";
 import { HOSTILE } from "./hostile.mjs";
 import { setFont, unreadableTexts } from "./readability.mjs";
 
-const { idle, killed, partition, nine, etcd } = TIMELINES;
+const { idle, killed, partition, nine, slow_disk } = TIMELINES;
 const LONG = ["etcd-a.eu-central-1.example.com", "etcd-b.eu-central-1.example.com",
   "etcd-c.eu-central-1.example.com"];
 const headline = async (page) => (await page.innerText("#headline")).replace(/\s/g, " ");
@@ -48,12 +48,12 @@ async function withTimeline(timeline, run, options = {}) {
 
 const WIDTHS = [[390, 1400], [768, 1100], [1280, 800], [1440, 900], [1920, 1080]];
 const STATES = {
-  idle, killed, partition, etcd, nine, nothing: EMPTY_TIMELINE, five: withMembers(nine, 5),
+  idle, killed, partition, slow_disk, nine, nothing: EMPTY_TIMELINE, five: withMembers(nine, 5),
   fifteen: withMembers(nine, 15), long: renamed(partition, LONG),
   words: renamed(partition, ["alexandria", "constantinople", "samarkand"]),
   degraded: withDown(withMembers(idle, 60), 12, 25),
 };
-const DARK = ["idle", "partition", "etcd", "nothing"];
+const DARK = ["idle", "partition", "slow_disk", "nothing"];
 
 test("all text is readable at every width and in every state, even with a wide font", async () => {
   for (const [name, timeline] of Object.entries(STATES)) {
@@ -267,7 +267,7 @@ test("dropped third-party logs are analyzed by vizor and shown in the past tense
     await waitForText(page, "#banner", /no line has a supported log format/);
     assert.equal(await headline(page), "All is well. node1 is the leader.");
     const [event] = recordedEvents();
-    vizor.explainResponse = [{ source: "3 files of etcd 3.4.23", story: etcd, lines: 279,
+    vizor.explainResponse = [{ source: "3 files of etcd 3.4.23", story: slow_disk, lines: 279,
       checks: [{ name: "one-vote", title: "one vote a term", verdict: "holds", count: 8 },
         { name: "monotonic", title: "terms that never fall", verdict: "unknown", count: 0 }],
       summary: "3 files of etcd 3.4.23, 279 lines.\n2 lines were not understood.\n" }, event];
