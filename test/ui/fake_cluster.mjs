@@ -22,7 +22,7 @@ export class FakeCluster {
     this.pending = [];
     for (const name of names) {
       this.state.nodes[name] = { role: "follower", term: 0, commit: 0, applied: 0, last: 0,
-        leader: null, vote: null, alive: "up", inc: 1, inferred: false, last_seen: at };
+        leader: null, vote: null, alive: "up", inc: 1, last_seen: at };
       this.event(name, "node.start", "node", "starts: version 0.1.0, nothing on disk",
         { version: "0.1.0", pid: 4000 + this.seq.get(name), raft: "127.0.0.1:12000" });
     }

@@ -65,8 +65,8 @@ export class FakeVizor {
     this.events = [];
     this.state = emptyState();
     this.timeline = EMPTY_TIMELINE;
+    this.recorded = false;  // If true, "welcome" announces a finished recording.
     this.unresponsive = false;  // If true, /api/story and "hello" get no response.
-    this.explainResponse = null;  // The objects that /api/explain returns, one per line.
     this.clients = new Set();  // The WebSockets that have been sent "welcome".
     this.sockets = new Set();  // All WebSockets.
     this.hellos = [];  // The `after` ordinal of each "hello".
@@ -124,7 +124,6 @@ export class FakeVizor {
       if (this.unresponsive) return;
       return send(200, "application/json", JSON.stringify(this.timeline));
     }
-    if (url.pathname === "/api/explain") return this.#explain(request, send);
     if (url.pathname === "/api/search") {
       const { q, before } = Object.fromEntries(url.searchParams);
       const linked = q?.startsWith('"seq":') &&
@@ -143,17 +142,6 @@ export class FakeVizor {
     } catch {
       send(404, "text/plain", "no such file");
     }
-  }
-
-  async #explain(request, send) {
-    let size = 0;
-    for await (const chunk of request) size += chunk.length;
-    const rejection = { error: { message: "no line has a supported log format" } };
-    if (request.method !== "POST" || size === 0 || !this.explainResponse) {
-      return send(400, "application/json", JSON.stringify(rejection));
-    }
-    const lines = this.explainResponse.map((line) => JSON.stringify(line)).join("\n");
-    return send(200, "application/x-ndjson", `${lines}\n`);
   }
 
   #upgrade(request, socket) {
@@ -179,7 +167,7 @@ export class FakeVizor {
     const from = isNewLog ? next : hello.after + 1;
     this.clients.add(socket);
     this.send({ type: "welcome", version: this.version, run: this.run, first: 0, next, from,
-      keyframe: isNewLog ? this.state : null }, socket);
+      keyframe: isNewLog ? this.state : null, recorded: this.recorded }, socket);
     if (from < next) this.#sendEvents(from, socket);
     this.send({ type: "story", gone: [], ...this.timeline }, socket);
   }

@@ -334,13 +334,12 @@ statusLine.onChecks = () => setView("checks");
 /** @type {typeof timeline.file} */
 let shownFile = null;
 
-/** Replaces the live events with those of the files that the user opened, if any. */
+/** Replaces the live events with those of the recording that the user opened, if any. */
 export function showFile() {
   const { file } = timeline;
   if (!file || file === shownFile) return;
   shownFile = file;
   store.notice = openEventLog(store, file.text, file.name, Date.now());
-  if (store.state) store.state.checks = file.checks;
   store.changed();
 }
 

@@ -1,6 +1,6 @@
 // The entry point of vizor's web UI, and an overview of the module.
 //
-// The UI shows a Raft cluster that reports to vizor, or log files that the user opens. It consists
+// The UI shows a Raft cluster that reports to vizor, or a recording from a file. It consists
 // of plain ES modules and custom elements, without a framework or a required build step. Types are
 // JSDoc comments that TypeScript checks. cmake/ui.cmake bundles the files into the binary.
 //
@@ -49,7 +49,7 @@ import {
   byId, defineView, delegateClick, el, setAttribute, setText, toggleDialog,
 } from "./core/dom.js";
 import { isAdvanced, levelOf, VIEWS } from "./core/view_registry.js";
-import { openLogs } from "./core/log_upload.js";
+import { readRecording } from "./core/files.js";
 import { connection, store, timeline } from "./core/shell.js";
 import { listenForKeys } from "./core/shortcuts.js";
 import { adoptStartupToken } from "./core/startup_token.js";
@@ -81,14 +81,16 @@ const CACHE_AGE_MS_MAX = 5000;
 const EMPTY_SUMMARY = { at: 0, level: "", title: [["Nothing has happened here yet."]],
   likely: false,
   facts: ["vizor shows what happens in a Raft cluster: which node is leader, since when, and " +
-    "why. Three ways to start:"], members: [], states: [] };
+    "why. Two ways to start:"], members: [], states: [] };
+const LOG_LINES_SUMMARY = { ...EMPTY_SUMMARY, title: [["vizor has received only log lines."]],
+  facts: ["The Events view lists them. Health and incidents require graftd nodes."] };
 
 /**
  * The headline for each connection phase while there is no cluster to show.
  * @type {Record<string, string>}
  */
 const PLACEHOLDERS = { refused: "Incompatible vizor version",
-  file: "No cluster found in these logs" };
+  file: "For this file’s incidents, run graftd vizor replay" };
 
 initTheme();
 initNavigation();
@@ -102,8 +104,7 @@ const incidentsView = defineView("vizor-journey", IncidentsView, "what happened"
 const detailLinks = defineView("vizor-closer", DetailLinksView, "details");
 const emptyState = defineView("vizor-first", EmptyStateView);
 const columns = el("div", { class: "columns wrap" }, incidentsView, detailLinks);
-const fileInput = el("input", { type: "file", hidden: true, "aria-label": "logs to open" });
-fileInput.multiple = true;
+const fileInput = el("input", { type: "file", hidden: true, "aria-label": "recording to open" });
 findingsView.className = membersView.className = leadersView.className = "wrap";
 findingsView.hidden = membersView.hidden = true;
 detailLinks.className = "closer";
@@ -117,10 +118,19 @@ adoptStartupToken();
 /** True until vizor has said which view a URL without a fragment opens. */
 let awaitsDefaultView = location.hash === "";
 
+/** Returns true if vizor has received log lines, but knows no member of a cluster. */
+function hasOnlyLogLines() {
+  if (!timeline.received || timeline.source !== "") return false;
+  if (timeline.members.length > 0 || store.replay.live.nodes.size > 0) return false;
+  const { journal } = store;
+  return journal.find(journal.end, -1, (row) => row.type === "log") >= 0;
+}
+
 /** Returns the view that a URL without a fragment opens, or "" for the home view. */
 function defaultView() {
   if (timeline.hasLessons) return "lesson";
-  return timeline.isDemo ? "overview" : "";
+  if (timeline.isDemo) return "overview";
+  return hasOnlyLogLines() ? "events" : "";
 }
 
 /** Announces a changed headline to screen readers, at most once per ANNOUNCE_EVERY_MS. */
@@ -145,15 +155,18 @@ function draw() {
   setAttribute(document.body, "data-archive", showsArchive || null);
   if (showsArchive && !/^#view=(keys|space)\b/.test(location.hash)) location.replace("#view=keys");
   const { summary, phase } = timeline;
-  const isEmpty = summary === null && timeline.received && phase.name === "live";
-  // Without a cluster the advanced views would be empty, so the home view is shown instead.
+  const onlyLogLines = hasOnlyLogLines();
+  const isEmpty = summary === null && timeline.received && phase.name === "live" && !onlyLogLines;
+  // Without any events the advanced views would be empty, so the home view is shown instead.
   const level = isAdvanced(location.hash) && isEmpty ? "story" : levelOf(location.hash);
   const storeView = level === "store" && new URLSearchParams(location.hash.slice(1)).get("view");
   setAttribute(document.body, "data-level", level);
   if (level !== "expert") showCurrentView(storeView || "story");
   storeConsole.show(storeView || "", timeline);
-  healthView.draw(isEmpty ? EMPTY_SUMMARY : summary,
-    PLACEHOLDERS[phase.name] ?? "Waiting for vizor");
+  let headline = summary;
+  if (isEmpty) headline = EMPTY_SUMMARY;
+  else if (onlyLogLines) headline = LOG_LINES_SUMMARY;
+  healthView.draw(headline, PLACEHOLDERS[phase.name] ?? "Waiting for vizor");
   healthView.drawIncident(timeline);
   statusBar.draw(timeline);
   if (level !== "story") return;
@@ -250,7 +263,7 @@ function showDialog(create) {
 }
 
 /**
- * Disconnects from the live cluster and shows the log files. Errors appear in the banner.
+ * Disconnects from the live cluster and shows a recording. Errors appear in the banner.
  * @param {File[]} files
  */
 async function openFiles(files) {
@@ -258,14 +271,14 @@ async function openFiles(files) {
   timeline.notice = "Reading …";
   timeline.onChange();
   try {
-    const opened = await openLogs(files);
+    const opened = await readRecording(files);
     connection.stop();
     Object.assign(timeline, { notice: "", file: opened });
     timeline.setPhase({ name: "file", since: Date.now(), retryAt: 0, why: opened.name });
-    timeline.replace(opened.timeline ?? {}, opened.name);
+    timeline.replace({}, opened.name);
     timeline.select("");
-    if (!opened.timeline) location.hash = "view=overview";
-    if (isAdvanced(location.hash)) advanced.showFile();
+    location.hash = "view=overview";
+    advanced.showFile();
   } catch (error) {
     timeline.notice = /** @type {Error} */ (error).message;
   }

@@ -91,7 +91,7 @@ function draw(reloads) {
   drawIdentity();
   if (isOpening) return;
   if (!hasStore) {
-    content.replaceChildren(failure(new ApiError("no_store", "Logs contain events, but no keys.")));
+    content.replaceChildren(failure(new ApiError("no_store", "A file has events, but no keys.")));
   } else if (view === "keys") {
     session.isStale &&= !reloads;
     if (!content.firstChild) content.append(keysView.element);

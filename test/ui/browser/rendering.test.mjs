@@ -151,8 +151,9 @@ test("nothing overflows and controls are at least 24 px, in every size and theme
 
 test("the overview truncates a description to the available width", async () => {
   await withFakeCluster(async ({ vizor, cluster, page }) => {
-    for (const flag of [{}, { inferred: true }]) {
-      cluster.event("node-with-a-name", "log", "raft", "many words ".repeat(30), {}, flag);
+    // Events with the same text would share one row.
+    for (const [count, flag] of [[30, {}], [31, { late: true }]]) {
+      cluster.event("node-with-a-name", "log", "raft", "many words ".repeat(count), {}, flag);
     }
     vizor.push(...cluster.drain());
     for (const width of [1600, 1200, 1000, 640, 500, 320]) {
@@ -176,7 +177,7 @@ test("the overview truncates a description to the available width", async () => 
         return texts.length === 2 && texts.every(fits);
       }));
     }
-    assert.equal((await rowsOf(page)).filter((row) => row.flag === "inferred").length, 1);
+    assert.equal((await rowsOf(page)).filter((row) => row.flag === "late").length, 1);
   });
 });
 

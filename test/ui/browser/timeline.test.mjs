@@ -25,13 +25,15 @@ const CHECKS = Array.from({ length: 17 }, (_, at) => ({ name: `rule${at}`, title
 
 // Starts a fake vizor that serves `timeline`, opens a tab on it, and calls `run`. Then asserts that
 // the tab had no problems. With `options.events`, vizor also serves the five-node recording.
+// `options.recorded` imitates `vizor replay`, and `options.checks` replaces CHECKS.
 async function withTimeline(timeline, run, options = {}) {
   const vizor = new FakeVizor();
   vizor.timeline = timeline;
+  vizor.recorded = options.recorded === true;
   if (options.events) {
     vizor.push(recordedEvents(), { ...stateAfter(recordedEvents()), counters: {} });
   }
-  vizor.state = { ...vizor.state, counters: { events: 89_000 }, checks: CHECKS };
+  vizor.state = { ...vizor.state, counters: { events: 89_000 }, checks: options.checks ?? CHECKS };
   const url = await vizor.start();
   const tab = await newTab(url + (options.hash ?? ""), options);
   try {
@@ -261,21 +263,12 @@ test("an empty vizor shows how to attach to a cluster, and updates when events a
   });
 });
 
-test("dropped third-party logs are analyzed by vizor and shown in the past tense", async () => {
-  await withTimeline(idle, async ({ vizor, page }) => {
-    await drop(page, ["a.log", "nothing of interest"]);
-    await waitForText(page, "#banner", /no line has a supported log format/);
-    assert.equal(await headline(page), "All is well. node1 is the leader.");
-    const [event] = recordedEvents();
-    vizor.explainResponse = [{ source: "3 files of etcd 3.4.23", story: slow_disk, lines: 279,
-      checks: [{ name: "one-vote", title: "one vote a term", verdict: "holds", count: 8 },
-        { name: "monotonic", title: "terms that never fall", verdict: "unknown", count: 0 }],
-      summary: "3 files of etcd 3.4.23, 279 lines.\n2 lines were not understood.\n" }, event];
-    await drop(page, ["a.log", "x"], ["b.log", "y"], ["c.log", "z"]);
-    await until("show the logs' timeline", async () =>
-      (await headline(page)) === "All was well. node1 was the leader.");
-    assert.equal(await page.innerText("#source"), "3 files of etcd 3.4.23");
-    await waitForText(page, "vizor-closer", /Input summary[^]*2 lines were not understood\./);
+test("a replayed recording is shown in the past tense", async () => {
+  const checks = [{ name: "one-vote", title: "one vote a term", verdict: "holds", count: 8 },
+    { name: "monotonic", title: "terms that never fall", verdict: "unknown", count: 0 }];
+  await withTimeline(slow_disk, async ({ page }) => {
+    assert.equal(await headline(page), "All was well. node1 was the leader.");
+    await waitForText(page, "#source", /^a recording$/);
     assert.deepEqual(await page.evaluate(unreadableTexts), []);
     assert.deepEqual(await axeViolations(page), []);
     assert.doesNotMatch(await page.innerText("#story"), / ago|Ongoing|likely\s+Likely/);
@@ -283,9 +276,21 @@ test("dropped third-party logs are analyzed by vizor and shown in the past tense
     await page.click('[data-row="1"]');
     await waitForText(page, "#source", /To the end/);
     await page.click('[data-closer="events"]');
-    await waitForText(page, "#events-summary", /of 1/);
+    await waitForText(page, "#events-summary", /of [1-9]/);
     await page.click('#tabs [data-view="checks"]');
     await waitForText(page, "vizor-checks", /one vote a term/);
+  }, { recorded: true, events: true, checks });
+});
+
+test("only a single recording can be dropped, and closing it returns to the cluster", async () => {
+  await withTimeline(idle, async ({ page }) => {
+    await drop(page, ["a.log", "nothing of interest"]);
+    await waitForText(page, "#banner", /a\.log is not a recording of graftd events/);
+    await drop(page, ["a.ndjson", recordedText()], ["b.ndjson", recordedText()]);
+    await waitForText(page, "#banner", /open one recording at a time/);
+    assert.equal(await headline(page), "All is well. node1 is the leader.");
+    await drop(page, ["run.ndjson", recordedText()]);
+    await waitForText(page, "#source", /^run\.ndjson$/);
     await page.click(".close");
     await until("return to the live cluster", async () =>
       (await headline(page)) === "All is well. node1 is the leader.");

@@ -124,17 +124,11 @@ test("malformed messages are tolerated", () => {
   assert.deepEqual(client.state.nodes, {});
 });
 
-test("state inferred from a log line updates the node, but unknown fields are ignored", () => {
+test("the source of another program's log line is not a node", () => {
   const model = new ClusterModel(new EntryTree());
-  const line = (n, type, inferred, d = {}) =>
-    model.apply({ ...event(n, { type, d, inferred }), inc: undefined, seq: undefined });
-  line(0, "role.change", { role: "leader", term: 2, leader: "n1", commit: 7 }, { to: "leader" });
-  const node = model.nodes.get("n1");
-  const actual = { role: node.role, term: node.term, leader: node.leader, commit: node.commit };
-  assert.deepEqual(actual, { role: "leader", term: 2, leader: "n1", commit: 7 });
-  line(1, "log", { peers: {}, copy: 1, role: 5, votes: ["x"], own: "new" });
-  assert.equal(model.copy().nodes.get("n1").role, "leader");
-  assert.ok(!("own" in node) && node.peers instanceof Map);
+  const line = event(0, { type: "log", d: { msg: "entering leader state" } });
+  model.apply({ ...line, inc: undefined, seq: undefined });
+  assert.equal(model.nodes.size, 0);
 });
 
 test("clients, vizor and chaos are not nodes, and a fault belongs to its target", () => {

@@ -5,10 +5,12 @@ import { PROTOCOL_VERSION } from "./net.js";
 import { source } from "./source.js";
 import { EMPTY } from "./reduce.js";
 import { stateOf } from "./replay.js";
+import { sanitize } from "./sanitize.js";
 import { summaryOf } from "./schema.js";
 
 const LINES_MAX = 200_000;
 const BATCH = 5000;
+const HEAD_BYTES = 4096;
 
 /** @typedef {import("./types.js").ClusterEvent} ClusterEvent */
 /**
@@ -18,6 +20,46 @@ const BATCH = 5000;
  * @property {string} firstError The error for the first invalid line.
  * @property {boolean} truncated True if the text has more than LINES_MAX lines.
  */
+
+/** @typedef {{name: string, text: string}} Recording A file of graftd events as NDJSON. */
+
+/**
+ * Returns true if the line is an event in graftd's JSON format.
+ * @param {string} line
+ */
+function isEvent(line) {
+  try {
+    const { type, node } = JSON.parse(line);
+    return typeof type === "string" && typeof node === "string";
+  } catch {
+    return false;
+  }
+}
+
+/** @param {File} file */
+async function containsEvents(file) {
+  const [line = ""] = (await file.slice(0, HEAD_BYTES).text()).trimStart().split("\n");
+  // A line longer than HEAD_BYTES is truncated and does not parse, so check its prefix instead.
+  return isEvent(line) || (line.length >= HEAD_BYTES - 4 && /^\{"v":\d+,"run":/.test(line));
+}
+
+/**
+ * Reads the file that the user dropped or selected. Rejects with a message for the user unless
+ * `files` is a single recording.
+ * @param {File[]} files
+ * @returns {Promise<Recording>}
+ */
+export async function readRecording(files) {
+  const [file] = files;
+  if (!file || files.length > 1) {
+    throw new Error(`cannot open ${files.length} files: open one recording at a time`);
+  }
+  if (!await containsEvents(file)) {
+    throw new Error(`${sanitize(file.name, 80)} is not a recording of graftd events; ` +
+      "open an NDJSON export, or a file written by graftd node -events");
+  }
+  return { name: file.name, text: await file.text() };
+}
 
 /**
  * Replaces the store's events with those in the NDJSON `text`, by simulating vizor's messages.

@@ -6,7 +6,7 @@
 // An event must match all terms, and any one value of each term. A leading minus negates a term.
 
 import {
-  FAULT, FOLD, GAP, indexOf, INFERRED, keysOf, LATE, LEVELS, NOTABLE, REPEATED, ROUTINE,
+  FAULT, FOLD, GAP, indexOf, keysOf, LATE, LEVELS, NOTABLE, REPEATED, ROUTINE,
 } from "./schema.js";
 
 /** Hides routine and repeated events. */
@@ -32,8 +32,7 @@ const NUMBER_FIELDS = ["term", "idx", "n"];
 const ORDERED_FIELDS = [...NUMBER_FIELDS, "lvl"];
 const FIELDS = [...NAME_FIELDS, ...ORDERED_FIELDS, "key"];
 /** @type {Record<string, number>} */
-const FLAGS = { hb: ROUTINE | REPEATED, late: LATE, gap: GAP,
-  inferred: INFERRED, notable: NOTABLE, fault: FAULT };
+const FLAGS = { hb: ROUTINE | REPEATED, late: LATE, gap: GAP, notable: NOTABLE, fault: FAULT };
 
 const TOKEN = /-?(?:[a-z]+(?:>=|<=|[:=<>])(?:"[^"]*"?|[^\s"])*|"[^"]*"?|\S+)/gi;
 const FIELD = /^([a-z]+)(>=|<=|[:=<>])(.*)$/is;

@@ -50,7 +50,6 @@ export class NodeModel {
     this.stopped = false;
     /** True if a peer's connection to this node was refused, which makes it silent at once. */
     this.gone = false;
-    this.inferred = false;
     this.seenAt = 0;
     /** True if the indexes come only from the reports that vizor pulls. */
     this.sampled = false;
@@ -74,7 +73,7 @@ export class NodeModel {
    */
   aliveAt(at) {
     if (this.stopped) return "stopped";
-    return this.gone || (!this.inferred && at - this.seenAt > SILENT_US) ? "silent" : "up";
+    return this.gone || at - this.seenAt > SILENT_US ? "silent" : "up";
   }
 
   /**
@@ -139,7 +138,7 @@ export class ClusterModel {
       Object.assign(node, { role: reported.role, term: reported.term, vote: reported.vote ?? "",
         leader: reported.leader ?? "", commit: reported.commit, applied: reported.applied,
         last: reported.last, inc: reported.inc ?? 0, stopped: reported.alive === "stopped",
-        seenAt: reported.last_seen ?? 0, inferred: reported.inferred === true });
+        seenAt: reported.last_seen ?? 0 });
     }
     for (const name of this.nodes.keys()) {
       if (!Object.hasOwn(state.nodes, name)) this.nodes.delete(name);
@@ -168,12 +167,11 @@ export class ClusterModel {
     this.tree.apply(event);
     if (type.startsWith("fault.")) return this.#applyFault(event, details);
     // vizor's checker and client workloads also emit events, but they are not nodes.
-    const fromNode = (event.seq !== undefined || event.inferred) && !/^(check|op)\./.test(type);
+    const fromNode = event.seq !== undefined && !/^(check|op)\./.test(type);
     const node = fromNode ? this.#getOrAddNode(String(event.node)) : undefined;
     if (!node) return;
     node.seenAt = event.at;
     node.run = runOf(event) || node.run;
-    node.inferred = event.seq === undefined;
     if ((event.inc ?? node.inc) !== node.inc) node.inc = event.inc ?? 0;
     if (asNumber(event.term) > node.term) {
       Object.assign(node, { term: asNumber(event.term), vote: "", leader: "" });
@@ -181,7 +179,6 @@ export class ClusterModel {
     node.gone = false;
     if (type !== "node.stop") node.stopped = false;
     this.#applyToNode(String(event.node), node, event, type, details);
-    applyInferred(node, event.inferred);
     node.sampled = event.excerpt === true;
     this.#dropRemovedNodes();
   }
@@ -440,17 +437,5 @@ export class ClusterModel {
       }
     }
     return links;
-  }
-}
-
-/**
- * Copies the fields that vizor inferred from a log line. Accepts only primitive values for fields
- * that the node already has with the same type.
- * @param {any} node
- * @param {Record<string, unknown>} [inferred]
- */
-function applyInferred(node, inferred = {}) {
-  for (const [name, value] of Object.entries(inferred)) {
-    if (typeof value === typeof node[name] && typeof value !== "object") node[name] = value;
   }
 }

@@ -93,7 +93,7 @@ export class RepeatGrouper {
     const flags = notableFlags(event);
     // After a role change, fault or violation, an identical event has a different meaning.
     if (flags & (FAULT | VIOLATION) || event.type === "role.change") this.reset();
-    if (flags !== 0 || event.inferred) return null;
+    if (flags !== 0) return null;
     const key = groupKey(event);
     const existing = this.recent.get(key) ?? this.older.get(key);
     if (existing && event.at - existing.at < GROUP_SPAN_US) return existing;

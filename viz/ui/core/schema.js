@@ -8,8 +8,6 @@ export const PRESENT = 1;
 export const ROUTINE = 2;
 /** The event reached vizor after later events had already been sent to the UI. */
 export const LATE = 4;
-/** vizor derived the event from a plain-text log line. */
-export const INFERRED = 8;
 /** The event reports that other events were lost. */
 export const GAP = 16;
 export const FOLD = 32;

@@ -46,7 +46,7 @@ g messages: the latest write or election, or all by time
 y copy a link to this moment
 Y copy the event as JSON
 x export the loaded events
-o open logs or recorded events
+o open a recording
 t theme: auto, light, dark
 P presenter mode: larger text, less detail
 ? this help

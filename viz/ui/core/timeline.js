@@ -10,7 +10,7 @@
 /**
  * @typedef {object} Step One step of an incident.
  * @property {number} at µs
- * @property {number} [to] The latest possible time in µs, if the log's timestamps are coarse.
+ * @property {number} [to] The latest possible time in µs, if the exact time is unknown.
  * @property {string} icon
  * @property {string} member
  * @property {Text} text
@@ -59,7 +59,6 @@
  * @property {string} advice
  * @property {string} sample
  * @property {number|null} [since] The start of the last episode.
- * @property {string} evidence The location of `sample` in a log; empty for a member's metrics.
  */
 /** @typedef {{from: number, to: number, leader: string|null, term?: number}} LeaderPeriod */
 /** @typedef {{from: number, to: number, text: Text}} HealthyPeriod */
@@ -98,9 +97,9 @@ export class Timeline {
     this.healthy_periods = [];
     /** @type {Phase} */
     this.phase = { name: "connecting", since: 0, retryAt: 0, why: "" };
-    /** The name of the files that are shown; empty if the data comes from vizor's stream. */
+    /** The name of the file that is shown; empty if the data comes from vizor's stream. */
     this.source = "";
-    /** The opened log files, if any. @type {import("./log_upload.js").OpenedLogs|null} */
+    /** The opened recording, if any. @type {import("./files.js").Recording|null} */
     this.file = null;
     /** An error or warning for the banner. */
     this.notice = "";
@@ -204,7 +203,7 @@ export class Timeline {
   }
 
   /**
-   * Replaces the entire timeline. `source` names the files that it was read from.
+   * Replaces the entire timeline. `source` names the file that it was read from.
    * @param {Partial<Timeline>} full
    * @param {string} [source]
    */
@@ -215,7 +214,7 @@ export class Timeline {
     this.onChange();
   }
 
-  /** True unless the timeline comes from files or a finished recording. */
+  /** True unless the timeline comes from a file or a finished recording. */
   get live() {
     return this.source === "" && !this.recorded;
   }

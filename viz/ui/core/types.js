@@ -11,7 +11,6 @@
  * @property {string|null} [vote]
  * @property {string} alive "up", "silent", "paused" or "stopped".
  * @property {number} [inc] The incarnation.
- * @property {boolean} [inferred] True if the state was derived from plain-text logs.
  * @property {number} [last_seen] µs on the server's clock.
  */
 
@@ -60,7 +59,6 @@
  * @property {string} [lvl] The log level.
  * @property {string} [text] A one-sentence description.
  * @property {boolean} [late] True if it arrived after later events had been sent to the UI.
- * @property {Record<string, unknown>} [inferred] Node state that vizor derived from a log line.
  * @property {Record<string, any>} [d] The fields that are specific to the type.
  */
 

@@ -248,8 +248,7 @@ class RingNode {
 
   /** @param {NodeState} node */
   #tooltip(node) {
-    const suffix = node.inferred ? " (inferred from its logs)" : "";
-    return `${node.role}, ${node.alive}, term ${node.term}, committed ${node.commit}${suffix}`;
+    return `${node.role}, ${node.alive}, term ${node.term}, committed ${node.commit}`;
   }
 }
 

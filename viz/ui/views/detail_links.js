@@ -2,7 +2,6 @@
 
 import { el, icon, setAttribute, setText, svg } from "../core/dom.js";
 import { termColor } from "../core/roles.js";
-import { sanitize } from "../core/sanitize.js";
 import { fetchTermEvents } from "../core/search.js";
 import { fetchJson } from "../core/source.js";
 import { formatCount, formatDuration } from "../core/time.js";
@@ -14,8 +13,6 @@ import { viewLink } from "./rich_text.js";
 const ROWS = [["overview", "Overview"], ["events", "Events"], ["metrics", "Metrics"],
   ["checks", "Checks"]];
 
-/** Plain-text logs show who was the leader, but not what was stored. */
-const ABSENT = "not in these logs";
 /** The numbers of entries and of nodes in the log thumbnail. */
 const COLUMNS = 8;
 const ROWS_SHOWN = 5;
@@ -42,18 +39,18 @@ function summarizeChecks(checks) {
 /**
  * Returns the caption of each link, by view.
  * @param {Timeline} story
- * @param {number} count The number of events, or of log lines if files are shown.
+ * @param {number} count The number of events.
  * @param {number} committedAt The time of the last commit in µs, or 0 if unknown.
  * @returns {Record<string, string>}
  */
-function captions({ file, clock, live }, count, committedAt) {
+function captions({ clock, live }, count, committedAt) {
   const ago = (/** @type {number} */ at) =>
     (clock - at < JUST_NOW_US ? "just now" : `${formatDuration(clock - at)} ago`);
   return {
     overview: live && committedAt > 0 ? `last entry ${ago(committedAt)}`
       : "the nodes, their logs and their messages",
-    metrics: file?.inferred ? ABSENT : "latency, lag and size over time",
-    events: count > 0 ? `${formatCount(count)} ${file ? "lines" : live ? "so far" : "in total"}`
+    metrics: "latency, lag and size over time",
+    events: count > 0 ? `${formatCount(count)} ${live ? "so far" : "in total"}`
       : "all events",
   };
 }
@@ -90,8 +87,6 @@ export class DetailLinksView extends HTMLElement {
     super();
     this.countedAt = -COUNT_EVERY_MS;
     this.tailKey = "[]";
-    /** vizor's report on the opened files. */
-    this.report = el("div", { class: "was-read" });
     this.key = "";
     this.rows = ROWS.map(([view = "", title]) => {
       const text = el("small");
@@ -103,7 +98,7 @@ export class DetailLinksView extends HTMLElement {
 
   connectedCallback() {
     this.append(el("h2", { class: "part" }, "Details"),
-      el("ul", {}, ...this.rows.map(({ link }) => el("li", {}, link))), this.report);
+      el("ul", {}, ...this.rows.map(({ link }) => el("li", {}, link))));
   }
 
   /** @param {number[][]} rows */
@@ -134,14 +129,14 @@ export class DetailLinksView extends HTMLElement {
    * @param {import("../core/store.js").Store} store
    */
   draw(timeline, store) {
-    const { open, stepIndex, source, file } = timeline;
+    const { open, stepIndex, source } = timeline;
     const { state, replay } = store;
     const terms = source === "" ? replay.live.lastTerms(COLUMNS) : [];
     if (source === "" && terms.length === 0) void store.prefetch("terms", fetchTermEvents);
     this.#drawTail(terms);
     const [checksText = "", iconName = "", level = ""] =
-      summarizeChecks((source === "" ? state?.checks : file?.checks) ?? []);
-    const count = source === "" ? state?.counters["events"] ?? 0 : file?.lines ?? 0;
+      summarizeChecks(source === "" ? state?.checks ?? [] : []);
+    const count = source === "" ? state?.counters["events"] ?? 0 : 0;
     /** @type {Record<string, string>} */
     const texts =
       { ...captions(timeline, count, replay.tree.terms.committedAt), checks: checksText };
@@ -149,12 +144,9 @@ export class DetailLinksView extends HTMLElement {
     const evidenceId = text.flatMap((part) => (typeof part === "string" ? [] : part.ids ?? []))[0];
     const isDue = performance.now() - this.countedAt > COUNT_EVERY_MS && !document.hidden;
     if (source === "" && count > 0 && isDue) void this.#refresh();
-    const key = JSON.stringify([texts, evidenceId, iconName, file?.summary]);
+    const key = JSON.stringify([texts, evidenceId, iconName]);
     if (key === this.key) return;
     this.key = key;
-    const paragraphs = (file?.summary ?? []).map((line) => el("p", {}, sanitize(line)));
-    this.report.replaceChildren(...(paragraphs.length > 0
-      ? [el("h2", { class: "part" }, "Input summary"), ...paragraphs] : []));
     for (const { view, text: caption, mark, link } of this.rows) {
       setText(caption, texts[view] ?? "");
       link.href = viewLink(view, evidenceId);

@@ -1,4 +1,4 @@
-// The view that is shown while no node has reported: three ways to start, and an example incident.
+// The view that is shown while no node has reported: two ways to start, and an example incident.
 
 import { EXAMPLE } from "../core/example.js";
 import { el } from "../core/dom.js";
@@ -36,16 +36,12 @@ export class EmptyStateView extends HTMLElement {
     example.onSelect = (id, stepIndex) => timeline.select(id, stepIndex);
     this.append(
       el("div", { class: "ways" },
-        startOption("Analyze your logs",
-          "From graftd, etcd, Consul, Nomad or Vault. Files are sent only to this vizor.",
-          el("button", { class: "drop", "aria-keyshortcuts": "o" }, el("b", {}, "Drop files here"),
-            "or choose them")),
         startOption("Watch your cluster",
           "Start vizor with the address of any member. It also accepts etcdctl’s flags.",
           copyable("graftd vizor serve -nodes 127.0.0.1:11000")),
         startOption("See how Raft works",
           "Five short lessons on a simulated cluster. Stop the leader and see what " +
-          "happens.", el("button", { class: "drop", "aria-keyshortcuts": "L" },
+          "happens.", el("button", { class: "open-lessons", "aria-keyshortcuts": "L" },
             el("b", {}, "Open the lessons")))),
       el("div", { class: "columns" }, element, el("aside", { "aria-label": "diagram legend" },
         el("h2", { class: "part" }, "Legend"), legend())));

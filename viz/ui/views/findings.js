@@ -51,7 +51,7 @@ class FindingCard {
    * @param {boolean} mayExpand
    */
   draw(finding, { live, clock }, mayExpand) {
-    const { cause, severity, from, to, ongoing, count, evidence, sample, advice } = finding;
+    const { cause, severity, from, to, ongoing, count, sample, advice } = finding;
     const state = live && !ongoing ? "ended" : severity;
     setAttribute(this.element, "class", `finding is-${state}`);
     setAttribute(this.element, "data-cause", cause);
@@ -64,10 +64,10 @@ class FindingCard {
       (state === "ended" ? "Ended: " : "") + sanitize(finding.explanation, TEXT_CHARS_MAX));
     const since = finding.since ? dayTime(finding.since, clock) : times[0];
     setText(this.facts, [state, cause, ongoing ? `since ${since}` : times.join(" to "),
-      `${formatCount(count)}\u00a0${evidence ? "line" : "sample"}${count === 1 ? "" : "s"}`,
+      `${formatCount(count)}\u00a0sample${count === 1 ? "" : "s"}`,
     ].filter(Boolean).join(" · "));
     setText(this.consequence, sanitize(finding.consequence, TEXT_CHARS_MAX));
-    setText(this.sample, sanitize([evidence, sample].filter(Boolean).join(": "), TEXT_CHARS_MAX));
+    setText(this.sample, sanitize(sample, TEXT_CHARS_MAX));
     const view = (live && EVIDENCE_VIEWS.find(([causes]) => causes.test(cause))?.[1]) || "events";
     this.link.href = `#view=${view}`;
     setText(this.link, `Show ${view}`);

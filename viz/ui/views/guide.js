@@ -11,7 +11,7 @@ p play the open incident
 l back to now
 y copy a link to this view
 1 – 4 views of Raft
-o open logs
+o open a recording
 t theme: auto, light, dark
 ? this help
 `.trim().split("\n");

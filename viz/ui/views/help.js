@@ -10,7 +10,7 @@ T3  term>=3  idx:15  n<1000|by term, log index or event number
 lvl>=warn|trace, debug, info, warn, error
 key:k1|events for this key
 word  "two words"|in the event text, ignoring case
-hb  late  gap  inferred|heartbeats and stats; late, lost or inferred events
+hb  late  gap|heartbeats and stats; late or lost events
 -hb  -node:n1|a minus excludes matches`;
 
 export class HelpView extends HTMLElement {

@@ -23,8 +23,7 @@ const MARKER_PX = { wide: 21, narrow: 30 };
 const clockOf = (us) => clockTime(us / 1000);
 
 /**
- * Returns the incident as plain text, in the format of `graftd vizor explain`. Omits the first
- * step, which the title already describes.
+ * Returns the incident as plain text. Omits the first step, which the title already describes.
  * @param {Incident} incident
  */
 export function incidentText({ from, title, impact, explanation, steps }) {
@@ -78,7 +77,6 @@ class OpenIncident {
     this.diagram = el("div", { class: "trip" }, this.picture, this.rows);
     const events = el("a", {}, icon("text"), "Show events");
     events.href = viewLink("events", incident.id);
-    this.diagram.classList.toggle("inferred", timeline.file?.inferred === true);
     const ongoing = incident.to === null && timeline.live;
     this.play = el("button", { "aria-keyshortcuts": "p" }, icon("play"), el("span", {}, "Play"));
     this.element = el("article", { class: "open-incident", "data-incident": incident.id },

@@ -1,7 +1,7 @@
 // A row of the events table. Rows are pooled and refilled as the table scrolls.
 
 import { el, icon, setAttribute, setIcon, setText } from "../core/dom.js";
-import { FOLD, GAP, INFERRED, LATE, ROUTINE } from "../core/schema.js";
+import { FOLD, GAP, LATE, ROUTINE } from "../core/schema.js";
 import { termColor } from "../core/roles.js";
 import { sanitize } from "../core/sanitize.js";
 import { formatCount, timeOfDay } from "../core/time.js";
@@ -68,7 +68,7 @@ export class RowView {
    */
   #fillBody(row, fold, repeated, maxChars) {
     setIcon(this.icon, row.kind.icon);
-    const flag = flagOf(row);
+    const flag = row.flags & LATE ? "late" : "";
     setText(this.flag, flag);
     // Remove the node's name from the start of the text, because the row already shows it.
     const description = (row.text.startsWith(row.node) &&
@@ -99,12 +99,6 @@ export class RowView {
 function classOf({ level, flags }) {
   const gapClass = flags & (GAP | FOLD) ? " torn" : "";
   return `row l-${level}${flags & ROUTINE ? " routine" : ""}${gapClass}`;
-}
-
-/** @param {Row} row */
-function flagOf(row) {
-  if (row.flags & LATE) return "late";
-  return row.flags & INFERRED ? "inferred" : "";
 }
 
 /** @param {import("../core/types.js").Fold} fold */

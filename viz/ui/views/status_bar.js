@@ -1,4 +1,4 @@
-// The status bar, which names the data source (a live cluster, a recording or files) or the past
+// The status bar, which names the data source (a live cluster, a recording or a file) or the past
 // time being viewed, and the banner below it for connection problems and notices.
 
 import { byId, el, setAttribute, setText } from "../core/dom.js";
@@ -38,7 +38,7 @@ export class StatusBar {
     this.back = el("button", { "aria-keyshortcuts": "l" });
     const label = el("span", { class: "words" }, "Viewing ");
     this.past = el("span", { role: "status" }, label, this.time);
-    // This link reloads the UI without a fragment, which closes the opened files.
+    // This link reloads the UI without a fragment, which closes the opened file.
     this.close = el("a", { class: "close", hidden: true, title: "back to the cluster" }, "Close");
     this.close.href = location.pathname;
     byId("source").append(el("i"), this.text);
