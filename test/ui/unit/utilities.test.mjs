@@ -9,7 +9,7 @@ import { ClusterModel } from "../../../viz/ui/core/model.js";
 import { nodeNames, roleLabel, termColor } from "../../../viz/ui/core/roles.js";
 import { indexOf, isReply, keysOf, kindOf, summaryOf } from "../../../viz/ui/core/schema.js";
 import {
-  formatAge, formatCount, formatStepTime, Rate, ServerClock, timeOfDay,
+  formatCount, formatStepTime, Rate, ServerClock, timeOfDay,
 } from "../../../viz/ui/core/time.js";
 import { EntryTree } from "../../../viz/ui/core/tree.js";
 import { readHash, writeHash } from "../../../viz/ui/core/url.js";
@@ -80,11 +80,9 @@ test("the one-line summary omits empty fields and abbreviates arrays and objects
   assert.equal(indexOf(event(0, { d: { to: "n2", last: 1e300 } })), 0);
 });
 
-test("counts, ages and times are formatted for humans", () => {
+test("counts and times are formatted for humans", () => {
   assert.equal(formatCount(1234567), "1,234,567");
   assert.equal(formatCount(999), "999");
-  assert.deepEqual([100, 3210, 45_000, 240_000, 9_000_000].map(formatAge),
-    ["now", "3.2 s", "45 s", "4 min", "3 h"]);
   assert.equal(timeOfDay(1_565_800), "1.5658");
   assert.match(timeOfDay(1_763_880_001_234_567), /^\d\d:\d\d:01\.2345$/);
   assert.equal(timeOfDay(NaN), "");

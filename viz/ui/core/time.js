@@ -62,27 +62,16 @@ export function dayTime(us, now) {
   return day === today ? clockTime(us / 1000) : `${day}, ${clockTime(us / 1000)}`;
 }
 
-/**
- * Formats an age as "now", "3.2 s", "4 min" or "2 h".
- * @param {number} ms
- */
-export function formatAge(ms) {
-  if (ms < 1500) return "now";
-  if (ms < 10_000) return `${(ms / 1000).toFixed(1)} s`;
-  if (ms < 90_000) return `${Math.round(ms / 1000)} s`;
-  if (ms < 5_400_000) return `${Math.round(ms / 60_000)} min`;
-  return `${Math.round(ms / 3_600_000)} h`;
-}
-
 /** For each unit: the limit below which it is used, its length (both in µs), and its name. */
 const UNITS = /** @type {const} */ ([[90e6, 1e6, "s"], [90 * 60e6, 60e6, "minutes"],
   [36 * 3600e6, 3600e6, "hours"], [Infinity, 86400e6, "days"]]);
 
 /**
- * Formats a duration as vizor's timeline does: "36 ms", "0.68 s", "9.1 s", "75 s", "10 minutes".
+ * Formats a duration as "0.4 ms", "36 ms", "0.68 s", "9.1 s", "75 s" or "10 minutes".
  * @param {number} us
  */
 export function formatDuration(us) {
+  if (us < 9950) return `${Math.round(us / 100) / 10}\u00a0ms`;
   if (us < 99_500) return `${Math.round(us / 1000)}\u00a0ms`;
   if (us < 9_950_000) return `${(us / 1e6).toFixed(us < 995_000 ? 2 : 1)}\u00a0s`;
   const [, unitUs, name] = UNITS.find(([below]) => us < below) ?? UNITS[3];

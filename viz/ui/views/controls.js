@@ -10,9 +10,10 @@ import { nodeNames, roleLabel, termColor } from "../core/roles.js";
 import { sanitize } from "../core/sanitize.js";
 import { store, timeline } from "../core/shell.js";
 import { postJson } from "../core/startup_token.js";
-import { formatAge, formatCount } from "../core/time.js";
+import { formatCount, formatDuration } from "../core/time.js";
 import { NODES_SHOWN } from "./cluster.js";
 
+const JUST_SEEN_US = 1_500_000;
 const COLUMNS = ["role", "term", "commit", "applied", "last", "seen"];
 const DELAYS = ["200 ms", "10 s"];
 const OUTPUT_MAX = 400;
@@ -211,10 +212,9 @@ class NodeRow {
    * @param {number} now The server's time in ms.
    */
   draw(node, now) {
-    const seen = node.last_seen ? formatAge(now - node.last_seen / 1000) : "–";
     const texts = [
       roleLabel(node), ...[node.term, node.commit, node.applied, node.last].map(formatCount),
-      node.alive === "up" ? "now" : seen,
+      lastSeenText(node, now),
     ];
     this.cells.forEach((cell, i) => setText(cell, texts[i] ?? ""));
     setAttribute(this.swatch, "class", `swatch t${termColor(node.term)}`);
@@ -246,4 +246,15 @@ class NodeRow {
     this.clear.disabled =
       alive === "stopped" || !faults.some((fault) => fault.nodes?.includes(this.name));
   }
+}
+
+/**
+ * @param {NodeState} node
+ * @param {number} now The server's time in ms.
+ */
+function lastSeenText(node, now) {
+  if (node.alive === "up") return "now";
+  if (!node.last_seen) return "–";
+  const ageUs = now * 1000 - node.last_seen;
+  return ageUs < JUST_SEEN_US ? "now" : formatDuration(ageUs);
 }

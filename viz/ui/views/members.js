@@ -3,7 +3,7 @@
 
 import { bdi, el, svg } from "../core/dom.js";
 import { sanitize } from "../core/sanitize.js";
-import { clamp, formatCount, formatSize } from "../core/time.js";
+import { clamp, formatCount, formatDuration, formatSize } from "../core/time.js";
 
 /** @typedef {"fsync_p99_us"|"rtt_us"|"lag"|"requests"|"request_p99_us"|"db_bytes"} Series */
 /**
@@ -26,22 +26,16 @@ const WINDOW_US = 60e6;
 const GAP_US = 3e6;
 const [WIDTH, HEIGHT] = [48, 20];
 
-/** @param {number} us */
-function formatLatency(us) {
-  return us < 999_500 ? `${(us / 1e3).toFixed(us < 9950 ? 1 : 0)} ms`
-    : `${(us / 1e6).toFixed(1)} s`;
-}
-
 /** @type {Column[]} */
 const COLUMNS = [
-  { series: "fsync_p99_us", title: "fsync p99", format: formatLatency, floor: 25e3,
+  { series: "fsync_p99_us", title: "fsync p99", format: formatDuration, floor: 25e3,
     cause: "slow-disk" },
-  { series: "rtt_us", title: "Round trip", format: formatLatency, floor: 10e3,
+  { series: "rtt_us", title: "Round trip", format: formatDuration, floor: 10e3,
     cause: "slow-link" },
   { series: "lag", title: "Lag (entries)", format: formatCount, floor: 100,
     cause: "replication-lag" },
   { series: "requests", title: "Requests/s", format: formatCount, floor: 10 },
-  { series: "request_p99_us", title: "Request p99", format: formatLatency, floor: 50e3 },
+  { series: "request_p99_us", title: "Request p99", format: formatDuration, floor: 50e3 },
   { series: "db_bytes", title: "Size / quota", floor: 2 ** 20, cause: "quota-exceeded",
     format: (bytes, { quota_bytes: quota }) =>
       formatSize(bytes) + (quota > 0 ? ` / ${formatSize(quota)}` : "") },
@@ -68,13 +62,6 @@ function sparkline(member, series, top, span, now) {
     svg("path", { d: path }));
 }
 
-/** @param {number} us */
-function formatPeriod(us) {
-  const s = Math.floor(us / 1e6);
-  return s < 120 ? `${s} s` : s < 7200 ? `${Math.floor(s / 60)} min`
-    : s < 172_800 ? `${Math.floor(s / 3600)} h` : `${Math.floor(s / 86_400)} days`;
-}
-
 /**
  * A report is a second old or more, so after a failover the events know the role better.
  * @param {Member} member
@@ -95,9 +82,9 @@ function displayedRole({ id, problem, role }, { now, members }) {
 function describeProcess(member) {
   const { address, version, uptime_us: uptime, certificate_left_us: left } = member;
   const expiry = left === null ? "" : left <= 0 ? "certificate expired"
-    : `certificate expires in ${formatPeriod(left)}`;
+    : `certificate expires in ${formatDuration(left)}`;
   const parts = [address, version && `version ${version}`,
-    uptime === null ? "" : `up ${formatPeriod(uptime)}`, expiry];
+    uptime === null ? "" : `up ${formatDuration(uptime)}`, expiry];
   return sanitize(parts.filter(Boolean).join(" · "));
 }
 

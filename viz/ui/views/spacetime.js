@@ -264,7 +264,7 @@ export class SpaceTimeView extends HTMLElement {
       ? ` · ${formatCount(scene.hiddenHeartbeats)} heartbeats hidden` : "";
     const hint = scene.arrows.length + scene.hiddenHeartbeats === 0 ? TRACE_HINT : hidden;
     setText(this.legend,
-      `${spanText(this.span)} · ${formatCount(scene.arrows.length)} messages${hint}`);
+      `${formatDuration(this.span)} in view · ${formatCount(scene.arrows.length)} messages${hint}`);
     paintFaults(context, scene, axis, height);
     paintTicks(context, start, this.span, axis, height, store.journal.timeAt(store.journal.first));
     this.#paint(context, store, scene, names, axis);
@@ -359,10 +359,4 @@ function titleOf({ kind, origin, term, entry, marks }, { replay }) {
     case "catch-up":
       return `Catch-up of ${sanitize([...new Set(marks.map(({ node }) => node))].join(", "), 40)}`;
   }
-}
-
-/** @param {number} us */
-function spanText(us) {
-  const [value, unit] = us < 1e6 ? [us / 1000, "ms"] : [us / 1e6, "s"];
-  return `${value.toFixed(value < 10 ? 1 : 0)} ${unit} in view`;
 }
