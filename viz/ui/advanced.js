@@ -104,7 +104,8 @@ function publishCursor() {
     timeline.setCursorSummary(summarizeCursor(store));
   }
   if (store.notice === notice) return;
-  timeline.notice = notice = store.notice;
+  notice = store.notice;
+  timeline.notice = notice;
   timeline.onChange();
 }
 
@@ -320,7 +321,8 @@ filterBox.addEventListener("input", applyTypedFilter);
 filterBox.addEventListener("keydown", (event) => {
   if (event.key === "Enter") filterBox.blur();
 });
-cluster.onSelect = controls.onSelect = toggleNodeFilter;
+cluster.onSelect = toggleNodeFilter;
+controls.onSelect = toggleNodeFilter;
 controls.onAction = () => handleKey("l");
 spacetime.onSelect = selectEvent;
 scrub.onSelect = (/** @type {number} */ n) => void jump(n);

@@ -43,16 +43,22 @@ let [hasArchive, isOpening] = [false, false];
 let [shownKey, shownHash] = ["", ""];
 
 function signOut() {
-  session.token = session.user = "";
+  session.token = "";
+  session.user = "";
   keysView = new KeysView();
   content.replaceChildren();
   shell.refresh();
 }
 
+function identityLabel() {
+  if (session.token) return bdi(session.user);
+  return startupToken() ? "vizor’s credentials" : "";
+}
+
 function drawIdentity() {
   if (hasArchive) return identity.replaceChildren(button("Refresh", shell.refresh));
   identity.replaceChildren(
-    muted(session.token ? bdi(session.user) : startupToken() ? "vizor’s credentials" : "",
+    muted(identityLabel(),
       !session.allowsWrites && el("span", { class: "tag",
         title: "Start vizor with -allow-writes to make changes here." }, "read-only")),
     session.token ? button("Sign out", signOut) : button("Sign in", signIn),
@@ -62,7 +68,9 @@ function drawIdentity() {
 /** Reads and shows a view other than Keys. */
 async function read() {
   const { build, pollMs = Infinity } = PAGES[view] ?? {};
-  const [started, number] = [Date.now(), ++reads];
+  const started = Date.now();
+  reads += 1;
+  const number = reads;
   [pollAt, session.isStale] = [Infinity, false];
   const error = build && await fill(/** @type {HTMLElement} */ (content.firstChild), build);
   // A denied read is not repeated, because each attempt enters the member's audit log.
@@ -75,7 +83,8 @@ async function read() {
 /** Reads everything again. An archive may have grown, or the viewer has chosen another moment. */
 async function reload() {
   if (!hasArchive || view === "") return draw(true);
-  const number = ++reads;
+  reads += 1;
+  const number = reads;
   isOpening = true;
   drawIdentity();
   content.replaceChildren(el("p", { class: "muted none" }, "Loading …"));
@@ -115,7 +124,8 @@ export function show(name, { source, allowsWrites, hasArchive: isArchive }) {
   [shownKey, shownHash, view, hasStore] = [key, location.hash, name, source === ""];
   Object.assign(session, { allowsWrites });
   setText(heading, PAGES[name]?.title ?? "");
-  archiveBar.hidden = !(hasArchive = isArchive);
+  hasArchive = isArchive;
+  archiveBar.hidden = !hasArchive;
   if (!reloads) return draw(false);
   content.replaceChildren();
   void reload();

@@ -86,7 +86,8 @@ export function signIn() {
     try {
       session.user = (await call("GET", "login")).name;
     } catch (error) {
-      session.token = session.user = "";
+      session.token = "";
+      session.user = "";
       throw error;
     }
   });

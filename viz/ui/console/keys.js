@@ -74,7 +74,9 @@ function lastMomentOf(changes, index) {
 function versionItem(change, index, changes) {
   const { key, type, value = "", version } = change;
   const previous = changes[index + 1];
-  const label = type === "delete" ? "deleted" : version === 1 ? "created" : "changed";
+  let label = "changed";
+  if (type === "delete") label = "deleted";
+  else if (version === 1) label = "created";
   const item = el("details", {}, el("summary", {}, el("span", { class: `tag ${label}` }, label),
     changeTime(change), authorCell(change), muted(`revision ${change.revision}`)));
   item.addEventListener("toggle", () => {
@@ -210,8 +212,9 @@ export class KeysView {
         session.moment ? momentButton(`Before ${change.revision}`, String(change.revision - 1))
           : revertButton(`Before ${change.revision}`, { operand: prefix },
             { revision: change.revision - 1 }) ?? change.revision]);
-      const last = session.moment ? "#Show the keys"
-        : session.allowsWrites ? "#Revert prefix to" : "#Revision";
+      let last = "#Revision";
+      if (session.moment) last = "#Show the keys";
+      else if (session.allowsWrites) last = "#Revert prefix to";
       return [table(["Key", "Time", "Author", last], rows, searched === 0
         ? "The history has no such changes." : `None of ${formatCount(searched)} changes matches.`),
       (reader.next || found.length > wanted) &&

@@ -46,10 +46,12 @@ async function lockRows(prefix) {
   for (const [position, { key, value, lease }] of queue.slice(0, WAITERS_SHOWN + 1).entries()) {
     const [change = {}] = (await call("GET", "history", { key, limit: 1, keys: "" })).changes;
     const isLast = position === WAITERS_SHOWN && queue.length > position + 1;
+    let place = `waiter ${position}`;
+    if (more) place = "in the queue";
+    else if (position === 0) place = "holder";
+    else if (isLast) place += ` of ${queue.length - 1}`;
     rows.push([keyLink("key", key, prefix.slice(0, -1)),
-      el("span", { class: position === 0 && !more ? "tag holder" : "tag" },
-        more ? "in the queue" : position === 0 ? "holder"
-          : `waiter ${position}${isLast ? ` of ${queue.length - 1}` : ""}`),
+      el("span", { class: position === 0 && !more ? "tag holder" : "tag" }, place),
       el("span", {}, authorCell(change), value && el("small", {}, bdi(keyText(value), 80))),
       timeCell(change.time), el("code", {}, lease && leaseText(lease))]);
   }

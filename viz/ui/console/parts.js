@@ -57,12 +57,11 @@ export function keyLink(kind, target, shown = target, view = "keys") {
  * @param {string} view
  */
 export function breadcrumbs(path, view) {
-  let prefix = "";
   const parts = path.match(/[^][^/]*\/?/g) ?? [];
   return el("h2", { class: "path" },
     parts.length === 0 ? "All keys" : keyLink("prefix", "", "All keys", view),
     ...parts.map((part, i) => (i === parts.length - 1 ? bdi(keyText(part))
-      : keyLink("prefix", prefix += part, part, view))));
+      : keyLink("prefix", parts.slice(0, i + 1).join(""), part, view))));
 }
 
 /**
@@ -160,14 +159,17 @@ export function valueBox(key, value, before) {
   const isDiff = before !== undefined;
   void fill(box, async () => {
     const shown = await describe(key, value, before);
-    const content = () => (shown.lines.length > 0 ? lineBox(shown, isDiff)
-      : el("p", { class: "muted" }, before === value ? "The value is the same."
-        : "The values differ only in bytes that are not shown."));
+    const content = () => {
+      if (shown.lines.length > 0) return lineBox(shown, isDiff);
+      return el("p", { class: "muted" }, before === value ? "The value is the same."
+        : "The values differ only in bytes that are not shown.");
+    };
     const reveal = button("Show this Secret", () => reveal.replaceWith(content()));
-    return [
-      !isDiff && el("p", {}, el("b", {}, bdi(shown.title)),
-        muted(` · ${formatSize(value.length)}`)),
-      shown.is_secret ? reveal : value !== "" || isDiff ? content() : null];
+    const title = !isDiff && el("p", {}, el("b", {}, bdi(shown.title)),
+      muted(` · ${formatSize(value.length)}`));
+    if (shown.is_secret) return [title, reveal];
+    if (value === "" && !isDiff) return [title];
+    return [title, content()];
   });
   return box;
 }
@@ -200,7 +202,10 @@ export async function fill(container, build) {
   latest.set(container, build);
   if (!container.firstChild) container.append(el("p", { class: "muted none" }, "Loading …"));
   let error;
-  const children = await build().catch((thrown) => [failure(error = thrown)]);
+  const children = await build().catch((thrown) => {
+    error = thrown;
+    return [failure(thrown)];
+  });
   if (latest.get(container) === build) {
     container.replaceChildren(...el("div", {}, ...children).childNodes);
   }

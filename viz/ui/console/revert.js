@@ -26,8 +26,9 @@ function checkbox(text) {
 
 /** @param {Scope} scope */
 function scopeTitle({ operand, exact, namespace }) {
-  return namespace ? el("p", {}, "The namespace ", el("b", {}, bdi(keyText(namespace))),
-    " and all objects in it") : keyLink(exact ? "key" : "prefix", operand);
+  if (!namespace) return keyLink(exact ? "key" : "prefix", operand);
+  return el("p", {}, "The namespace ", el("b", {}, bdi(keyText(namespace))),
+    " and all objects in it");
 }
 
 /**
@@ -97,8 +98,8 @@ function showPlanner(scope, target) {
   let edits = 0;
   const setPlan = (request = "", writes = 0) => {
     confirmed = writes > 0 ? request : "";
-    confirm.textContent = writes === 0 ? "Preview"
-      : `Revert ${formatCount(writes)} ${writes === 1 ? "key" : "keys"}`;
+    const noun = writes === 1 ? "key" : "keys";
+    confirm.textContent = writes === 0 ? "Preview" : `Revert ${formatCount(writes)} ${noun}`;
   };
   const preview = () => fill(result, async () => {
     const asked = edits;
@@ -140,6 +141,7 @@ function showPlanner(scope, target) {
  */
 export function revertButton(text, scope, target) {
   const { moment, allowsWrites } = session;
-  return moment ? button(text, () => showCommand(scope, target ?? moment))
-    : allowsWrites ? button(text, () => showPlanner(scope, target)) : null;
+  if (moment) return button(text, () => showCommand(scope, target ?? moment));
+  if (allowsWrites) return button(text, () => showPlanner(scope, target));
+  return null;
 }

@@ -61,9 +61,10 @@ function segmentLink({ prefix, group }, parent) {
 export async function spaceView() {
   const prefix = fragmentField(location.hash, "prefix");
   let usage = await readUsage(prefix ?? "", SEGMENTS_SHOWN);
-  for (let [first] = usage.segments, depth = 0; prefix === undefined && first && depth < 3 &&
-    isFolder(first.prefix, usage.prefix) && bytesOf(first) >= DOMINANT_SHARE * bytesOf(usage);
-    [first] = usage.segments, depth += 1) {
+  for (let depth = 0; prefix === undefined && depth < 3; depth += 1) {
+    const [first] = usage.segments;
+    if (!first || !isFolder(first.prefix, usage.prefix)) break;
+    if (bytesOf(first) < DOMINANT_SHARE * bytesOf(usage)) break;
     usage = await readUsage(first.prefix, SEGMENTS_SHOWN);
   }
   const { segments, segment_count: count } = usage;

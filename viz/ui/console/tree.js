@@ -114,8 +114,10 @@ export class KeyTree {
   #row({ prefix, keys, live_bytes: bytes }, start, hasChildren, isOnlyChild) {
     const link = keyLink(hasChildren ? "prefix" : "key", prefix, prefix.slice(start) || prefix);
     this.#mark(link);
-    const row = el("div", { class: keys === 0 ? "row-deleted" : null }, link,
-      muted(keys === 0 ? "deleted" : hasChildren ? formatCount(keys) : ""),
+    let countText = "";
+    if (keys === 0) countText = "deleted";
+    else if (hasChildren) countText = formatCount(keys);
+    const row = el("div", { class: keys === 0 ? "row-deleted" : null }, link, muted(countText),
       muted(keys > 0 && formatSize(bytes)));
     if (!hasChildren) return el("li", {}, row);
     const children = el("ul");

@@ -43,9 +43,9 @@ export function createSeeker(store, selectEvent) {
       let n = await findNearest(text, from, step);
       if (n < 0) {
         n = await findNearest(text, step > 0 ? -1 : store.position, step);
-        notice = n < 0 ? `no event contains “${text}”`
-          : n === from ? `no other event contains “${text}”`
-            : `“${text}”: search wrapped to the ${step > 0 ? "start" : "end"}`;
+        if (n < 0) notice = `no event contains “${text}”`;
+        else if (n === from) notice = `no other event contains “${text}”`;
+        else notice = `“${text}”: search wrapped to the ${step > 0 ? "start" : "end"}`;
       }
       if (n >= 0) await jump(n);
     } catch (error) {

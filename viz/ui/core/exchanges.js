@@ -237,7 +237,8 @@ export class Exchanges {
     const { d = {} } = event;
     if (d["src"] === "leader") {
       if (recent.received?.send.d?.["commit"] >= d["first"]) this.#onCatchUp(event, recent);
-      recent.rejected = recent.truncation = undefined;
+      recent.rejected = undefined;
+      recent.truncation = undefined;
       return;
     }
     const entries = Array.isArray(d["entries"]) ? d["entries"] : [];

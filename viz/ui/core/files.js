@@ -117,7 +117,8 @@ function readLines(text) {
   // An excerpt of a longer event log keeps its ordinals if they are contiguous.
   const first = Math.max(events[0]?.n ?? 0, 0);
   const contiguous = events.every((event, i) => event.n === first + i);
-  events.forEach((event, i) => (event.n = i + (contiguous ? first : 0)));
+  const base = contiguous ? first : 0;
+  for (const [i, event] of events.entries()) event.n = base + i;
   return { events, invalid, firstError, truncated: lines.length > LINES_MAX };
 }
 
@@ -144,8 +145,12 @@ function toEvent(value) {
  * @param {any} b
  */
 function byClock(a, b) {
-  return (a.hlc?.[0] ?? a.at) - (b.hlc?.[0] ?? b.at) || (a.hlc?.[1] ?? 0) - (b.hlc?.[1] ?? 0) ||
-    (a.node < b.node ? -1 : a.node > b.node ? 1 : 0) || (a.seq ?? 0) - (b.seq ?? 0);
+  const byTime = (a.hlc?.[0] ?? a.at) - (b.hlc?.[0] ?? b.at);
+  if (byTime) return byTime;
+  const byCounter = (a.hlc?.[1] ?? 0) - (b.hlc?.[1] ?? 0);
+  if (byCounter) return byCounter;
+  if (a.node !== b.node) return a.node < b.node ? -1 : 1;
+  return (a.seq ?? 0) - (b.seq ?? 0);
 }
 
 /** @param {ClusterEvent[]} events */

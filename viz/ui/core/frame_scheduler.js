@@ -93,6 +93,7 @@ export function createRoundRobin(parts, draw) {
     lastDrawAt = now;
     next = (next + 1) % parts.length;
     // A change during this round is missing from the parts drawn earlier, so another round follows.
-    return next ? 0 : changes > changesAtStart ? ROUND_GAP_MS : -1;
+    if (next) return 0;
+    return changes > changesAtStart ? ROUND_GAP_MS : -1;
   };
 }

@@ -74,7 +74,8 @@ export class Journal {
 
   /** All events and folds in ascending order. */
   get rows() {
-    return (this.#sorted ??= [...this.#byOrdinal.values()].sort((a, b) => a.n - b.n));
+    this.#sorted ??= [...this.#byOrdinal.values()].sort((a, b) => a.n - b.n);
+    return this.#sorted;
   }
 
   /** The lowest ordinal. */

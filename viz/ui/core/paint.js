@@ -20,7 +20,8 @@ let prefersDark;
  * @param {string} name
  */
 export function themeColor(name) {
-  return (colors[name] ??= readColor(name));
+  colors[name] ??= readColor(name);
+  return colors[name];
 }
 
 /** @param {number} term */

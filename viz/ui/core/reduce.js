@@ -70,7 +70,8 @@ function onWelcome(log, message) {
   const folded = foldUpTo(log, message.from);
   log.position = Math.max(log.position, message.from);
   if (message.keyframe && log.state) log.replay.rebase(log.position, log.state);
-  return restarted ? "restarted" : folded ? "grown" : "state";
+  if (restarted) return "restarted";
+  return folded ? "grown" : "state";
 }
 
 /** @param {EventLog} log */

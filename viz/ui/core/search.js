@@ -42,7 +42,8 @@ export async function findNearest(text, from, step) {
   const found = await Promise.all(searchPatterns(text).map((pattern) =>
     findNearestRemote(fetchJson, pattern, from, step)));
   const hits = found.filter((n) => n >= 0);
-  return hits.length === 0 ? -1 : step > 0 ? Math.min(...hits) : Math.max(...hits);
+  if (hits.length === 0) return -1;
+  return step > 0 ? Math.min(...hits) : Math.max(...hits);
 }
 
 /**

@@ -381,8 +381,10 @@ function stepIndexAt({ steps }, at) {
 function summarizeStep(incident, { at, text, why = [], likely = false, ...step }, members) {
   const healthy = step.states.every(({ role, partitioned, paused }) =>
     HEALTHY_ROLES.includes(role) && !partitioned && !paused);
-  return { at, level: step.writes_unavailable ? "bad" : healthy ? "ok" : "warn",
-    title: [text], members,
+  let level = "ok";
+  if (step.writes_unavailable) level = "bad";
+  else if (!healthy) level = "warn";
+  return { at, level, title: [text], members,
     facts: why.length > 0 ? why : incident.title, likely: likely && why.length > 0,
     states: step.states };
 }

@@ -24,9 +24,10 @@ export function readHash(hash) {
   const view = fields.get("view") ?? "overview";
   const table = view === "flat" || view === "nodes";
   const ordinal = fields.get("n") ?? "";
+  const knownView = [...VIEWS, "lesson"].includes(view) ? view : "overview";
   return {
     filter: (fields.get("f") ?? DEFAULT_FILTER).slice(0, 500),
-    view: table ? "events" : [...VIEWS, "lesson"].includes(view) ? view : "overview",
+    view: table ? "events" : knownView,
     mode: view === "flat" ? "flat" : "nodes",
     at: (fields.get("at") ?? "").slice(0, 300),
     ordinal: /^\d{1,10}$/.test(ordinal) ? Number(ordinal) : -1,

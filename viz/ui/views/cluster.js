@@ -126,8 +126,7 @@ export class ClusterView extends HTMLElement {
       const [ux, uy] = [(b.x - a.x) / length, (b.y - a.y) / length];
       const distance = a.size + flight.progress * Math.max(length - a.size - b.size, 0);
       const [x, y] = [a.x + ux * distance - uy * 6, a.y + uy * distance + ux * 6];
-      const style = flight.lost ? "lost" : isReply(flight.kind) ? "answer"
-        : /Vote/.test(flight.kind) ? "vote" : flight.hb ? "beat" : "entries";
+      const style = messageStyle(flight);
       const title = svg("title", {}, sanitize(`${flight.kind} ${flight.from} → ${flight.to}`, 80));
       const shape = flight.lost ? svg("path", { d: "M-4-4 4 4M4-4-4 4" })
         : svg("path", { d: "M5 0A5 5 0 1 1-5 0 5 5 0 1 1 5 0M-5 0h-9" });
@@ -194,10 +193,14 @@ class RingNode {
     this.icon = svg("path", { class: "sign" });
     this.title = svg("title");
     const labelOffset = this.size + 11;
-    const anchor = cos > 0.3 ? "start" : cos < -0.3 ? "end" : "middle";
+    let anchor = "middle";
+    if (cos > 0.3) anchor = "start";
+    else if (cos < -0.3) anchor = "end";
     const x = this.x + labelOffset * cos;
     const edge = this.y + this.size * sin;
-    const y = sin > 0.4 ? edge + 18 : sin < -0.4 ? edge - 23 : this.y - 2;
+    let y = this.y - 2;
+    if (sin > 0.4) y = edge + 18;
+    else if (sin < -0.4) y = edge - 23;
     this.name = svg("text", { class: "name", x, y, "text-anchor": anchor }, sanitize(name, 14));
     this.note = svg("text", { class: "note", x, y: y + 14, "text-anchor": anchor });
     this.element = svg("g", { "data-node": sanitize(name) },
@@ -225,8 +228,10 @@ class RingNode {
     setText(this.term, node.term > 0 ? `T${node.term}` : "–");
     setText(this.note, votes || roleLabel(node));
     setText(this.title, this.#tooltip(node));
-    setAttribute(this.icon, "d", crowned ? iconPath("crown")
-      : node.alive === "stopped" ? "M0 0l16 16M16 0 0 16" : "M0 0");
+    let sign = "M0 0";
+    if (crowned) sign = iconPath("crown");
+    else if (node.alive === "stopped") sign = "M0 0l16 16M16 0 0 16";
+    setAttribute(this.icon, "d", sign);
     const shift = `translate(${this.x - 8} ${this.y + (crowned ? 4 : -8)})`;
     setAttribute(this.icon, "transform", shift);
   }
@@ -256,4 +261,12 @@ class RingNode {
 function sizeFor(count) {
   if (count <= 5) return 25;
   return count <= 9 ? 19 : 13;
+}
+
+/** @param {import("../core/in_flight.js").InFlightMessage} message */
+function messageStyle({ lost, kind, hb }) {
+  if (lost) return "lost";
+  if (isReply(kind)) return "answer";
+  if (/Vote/.test(kind)) return "vote";
+  return hb ? "beat" : "entries";
 }

@@ -149,8 +149,8 @@ export class ControlsView extends HTMLElement {
     const { shownState: state, commands } = store;
     const names = nodeNames(state);
     this.#layOut(names.slice(0, NODES_SHOWN));
-    const at = store.selected >= 0 ? store.cursorAt / 1000
-      : store.clock.at(store.paused ? store.paused.at : now);
+    const browserTime = store.paused ? store.paused.at : now;
+    const at = store.selected >= 0 ? store.cursorAt / 1000 : store.clock.at(browserTime);
     for (const [name, row] of this.rows) {
       const node = state?.nodes[name];
       if (node) row.draw(node, at);

@@ -17,8 +17,9 @@ function membersOf(state) {
     .flatMap(({ nodes = [] }) => nodes);
   return nodeNames(state).map((name) => {
     const { role = "", term = 0, alive } = state.nodes[name] ?? {};
-    const shownRole = alive === "up" ? ROLES[role] ?? "unknown"
-      : alive === "stopped" ? "down" : "unreachable";
+    let shownRole = "unreachable";
+    if (alive === "up") shownRole = ROLES[role] ?? "unknown";
+    else if (alive === "stopped") shownRole = "down";
     return { role: shownRole, term, partitioned: partitioned.includes(name) };
   });
 }

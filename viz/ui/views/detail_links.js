@@ -46,12 +46,12 @@ function summarizeChecks(checks) {
 function captions({ clock, live }, count, committedAt) {
   const ago = (/** @type {number} */ at) =>
     (clock - at < JUST_NOW_US ? "just now" : `${formatDuration(clock - at)} ago`);
+  const extent = live ? "so far" : "in total";
   return {
     overview: live && committedAt > 0 ? `last entry ${ago(committedAt)}`
       : "the nodes, their logs and their messages",
     metrics: "latency, lag and size over time",
-    events: count > 0 ? `${formatCount(count)} ${live ? "so far" : "in total"}`
-      : "all events",
+    events: count > 0 ? `${formatCount(count)} ${extent}` : "all events",
   };
 }
 

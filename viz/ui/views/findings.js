@@ -58,7 +58,10 @@ class FindingCard {
     setAttribute(this.element, "data-members", sanitize(finding.members.join(" ")));
     // The user's choice lasts until the default changes.
     const expanded = mayExpand && state !== "ended" && state !== "info";
-    if (expanded !== this.expanded) this.element.open = this.expanded = expanded;
+    if (expanded !== this.expanded) {
+      this.expanded = expanded;
+      this.element.open = expanded;
+    }
     const times = [...new Set([from, to].flatMap((at) => (at ? [dayTime(at, clock)] : [])))];
     setText(this.explanation,
       (state === "ended" ? "Ended: " : "") + sanitize(finding.explanation, TEXT_CHARS_MAX));
@@ -120,7 +123,9 @@ export class FindingsView extends HTMLElement {
     }
     setChildren(this.listed, listed);
     setChildren(this.folded, folded);
-    const kind = listed.length > 0 ? "more" : live ? "earlier or informational" : "informational";
+    let kind = "informational";
+    if (listed.length > 0) kind = "more";
+    else if (live) kind = "earlier or informational";
     setText(this.foldLabel, `${folded.length} ${kind} finding${folded.length === 1 ? "" : "s"}`);
     this.hidden = findings.length === 0;
     this.heading.hidden = listed.length === 0;

@@ -46,8 +46,9 @@ function renderStep(step, index, steps) {
     el("time", {}, formatStepTime(step, steps[0])));
   const line = el("li", { class: "stop" }, time, el("div", {}, el("p", {}, ...renderText(text)),
     why.length > 0 && el("p", { class: "how" }, ...renderReason(why, likely))));
-  return until.length === 0 ? [line]
-    : [line, el("li", { class: writes_unavailable ? "span none" : "span" }, ...renderText(until))];
+  if (until.length === 0) return [line];
+  const spanClass = writes_unavailable ? "span none" : "span";
+  return [line, el("li", { class: spanClass }, ...renderText(until))];
 }
 
 /**

@@ -33,7 +33,9 @@ const isLeading = (state) => state?.role === "leader";
 
 /** @param {string} [char] */
 function charClass(char = "") {
-  return /\d/.test(char) ? "digit" : /\p{L}/u.test(char) ? "letter" : char;
+  if (/\d/.test(char)) return "digit";
+  if (/\p{L}/u.test(char)) return "letter";
+  return char;
 }
 
 /**
@@ -95,6 +97,17 @@ function laneMembers(incident, members) {
 }
 
 /**
+ * Returns the distance between adjacent lanes in pixels.
+ * @param {number} count The number of lanes.
+ * @param {boolean} narrow
+ */
+function laneGap(count, narrow) {
+  if (count <= 3) return narrow ? 28 : 44;
+  if (count <= 5) return narrow ? 21 : 32;
+  return narrow ? 13 : 23;
+}
+
+/**
  * Computes the horizontal layout of the diagram.
  * @param {Incident} incident
  * @param {string[]} names The names of all members.
@@ -104,7 +117,7 @@ function laneMembers(incident, members) {
 export function lanesOf(incident, names, narrow) {
   const members = laneMembers(incident, names);
   const count = members.length;
-  const gap = count <= 3 ? (narrow ? 28 : 44) : count <= 5 ? (narrow ? 21 : 32) : narrow ? 13 : 23;
+  const gap = laneGap(count, narrow);
   const fits = (/** @type {string} */ text) => text.length * CHAR_PX <= gap;
   const short = names.every(fits) ? names : shortenNames(names);
   const labels = members.map((at) => at < 0
@@ -148,12 +161,14 @@ function laneSegment(x, from, to, state = { role: "absent" }) {
     group.append(verticalLine(x, from + 6, to, "var(--edge)", 2, role === "down" ? DOTTED : "6 6"));
     return group;
   }
-  const wide = isLeading(state) ? 10 : paused ? 10 : 4;
+  const wide = isLeading(state) || paused ? 10 : 4;
+  let dashes = null;
+  if (role === "candidate") dashes = "6 4";
+  else if (paused) dashes = "4 4";
   group.append(
     verticalLine(x, from, to, isLeading(state) ? "var(--text)" : "var(--edge)", wide + 2),
     verticalLine(x, from, to, "var(--card)", wide),
-    verticalLine(x, from, to, "var(--fill, var(--edge))", wide,
-      role === "candidate" ? "6 4" : paused ? "4 4" : null));
+    verticalLine(x, from, to, "var(--fill, var(--edge))", wide, dashes));
   return group;
 }
 

@@ -161,13 +161,15 @@ export class LessonsView extends HTMLElement {
       this.play(start, end);
     }
     const isLast = step === lesson.steps.length;
-    const status = course.prepares ? "restoring all nodes first" : this.isWaiting ? "simulating"
-      : store.playing ? "playing" : "paused";
+    let status = "paused";
+    if (course.prepares) status = "restoring all nodes first";
+    else if (this.isWaiting) status = "simulating";
+    else if (store.playing) status = "playing";
     this.#drawList();
     setText(this.progress, `Step ${step} of ${lesson.steps.length} · ${status}`);
     setText(this.caption, lesson.steps[step - 1] ?? "");
     setText(this.forward, step === 0 ? lesson.do : "Next step");
-    this.captionBox.hidden = this.back.hidden = this.replay.hidden = step === 0;
+    for (const element of [this.captionBox, this.back, this.replay]) element.hidden = step === 0;
     this.text.hidden = step > 0;
     this.classList.toggle("started", step > 0);
     this.forward.hidden = isLast;
@@ -193,9 +195,10 @@ export class LessonsView extends HTMLElement {
     const { lesson } = this;
     const reply = lesson?.replies[index];
     if (!lesson || !reply) return;
+    const verdict = reply.right ? "right" : "wrong";
     [...this.replies.querySelectorAll("button")].forEach((button, other) => {
       setAttribute(button, "aria-pressed", other === index);
-      setAttribute(button, "class", other === index ? (reply.right ? "right" : "wrong") : null);
+      setAttribute(button, "class", other === index ? verdict : null);
     });
     setText(this.why, `${reply.right ? "Right." : "Not quite."} ${reply.why}`);
     if (!reply.right) return;

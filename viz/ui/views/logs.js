@@ -190,16 +190,18 @@ class LogRow {
  */
 function drawCell(cell, i, node, term, entry, reference, peer) {
   const present = i <= node.last;
-  const marks = [
-    present ? (term > 0 ? `t${termColor(term)}` : "unknown") : "",
-    present && i <= node.commit ? "committed" : present ? "appended" : "",
-    present && i <= node.applied ? "applied" : "",
-    present && entry && reference && entry.h !== reference.h ? "other" : "",
-    peer && peer.match === i && i > 0 ? "match" : "", peer && peer.next === i ? "next" : "",
-  ];
+  const marks = [];
+  if (present) {
+    marks.push(term > 0 ? `t${termColor(term)}` : "unknown");
+    marks.push(i <= node.commit ? "committed" : "appended");
+    if (i <= node.applied) marks.push("applied");
+    if (entry && reference && entry.h !== reference.h) marks.push("other");
+  }
+  if (peer?.match === i && i > 0) marks.push("match");
+  if (peer?.next === i) marks.push("next");
   const termText = term > 0 ? `T${term}` : "·";
   setText(cell, present ? `${termText}\n${entryLabel(entry, CELL_CHARS)}` : "");
-  setAttribute(cell, "class", marks.filter(Boolean).join(" ") || null);
+  setAttribute(cell, "class", marks.join(" ") || null);
   setAttribute(cell, "title", present ? describe(i, term, entry, i <= node.commit) : null);
   setAttribute(cell, "data-n", present && entry ? String(entry.n) : null);
 }
@@ -220,7 +222,8 @@ function describe(i, term, entry, committed) {
 
 /** @param {Entry} entry */
 function titleOf({ i, t, op, key, val, vlen }) {
-  const text = key === "" ? op || "entry" : `${op} ${key}${vlen > 0 ? ` = ${val}` : ""}`;
+  const value = vlen > 0 ? ` = ${val}` : "";
+  const text = key === "" ? op || "entry" : `${op} ${key}${value}`;
   return `entry ${i} of term ${t}: ${sanitize(text, 120)}`;
 }
 

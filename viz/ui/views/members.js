@@ -81,8 +81,10 @@ function displayedRole({ id, problem, role }, { now, members }) {
  */
 function describeProcess(member) {
   const { address, version, uptime_us: uptime, certificate_left_us: left } = member;
-  const expiry = left === null ? "" : left <= 0 ? "certificate expired"
-    : `certificate expires in ${formatDuration(left)}`;
+  let expiry = "";
+  if (left !== null) {
+    expiry = left <= 0 ? "certificate expired" : `certificate expires in ${formatDuration(left)}`;
+  }
   const parts = [address, version && `version ${version}`,
     uptime === null ? "" : `up ${formatDuration(uptime)}`, expiry];
   return sanitize(parts.filter(Boolean).join(" · "));

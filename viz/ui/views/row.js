@@ -73,8 +73,9 @@ export class RowView {
     // Remove the node's name from the start of the text, because the row already shows it.
     const description = (row.text.startsWith(row.node) &&
       row.text.slice(row.node.length).split(/^:? /)[1]) || row.text;
-    const text = fold ? foldText(fold)
-      : repeated ? repeated.describe(description, this.others) : description;
+    let text = description;
+    if (fold) text = foldText(fold);
+    else if (repeated) text = repeated.describe(description, this.others);
     // With its border, each character of the flag is about 1.4 times as wide as one of the text.
     setText(this.text, sanitize(text, maxChars - flag.length * 1.4));
     if (maxChars) return;

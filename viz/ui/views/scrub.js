@@ -64,7 +64,9 @@ export class ScrubberView extends HTMLElement {
     this.slider.addEventListener("pointermove", (event) => {
       if (event.buttons & 1 && this.slider.hasPointerCapture(event.pointerId)) move(event);
     });
-    new ResizeObserver(() => (this.binsKey = "")).observe(this.slider);
+    new ResizeObserver(() => {
+      this.binsKey = "";
+    }).observe(this.slider);
   }
 
   get speedFactor() {
@@ -83,8 +85,10 @@ export class ScrubberView extends HTMLElement {
     const { journal } = store;
     // Use the exact event if that region is loaded, and otherwise estimate it from the histogram.
     const estimate = this.histogram ? ordinalAt(this.histogram, us, journal.end) : -1;
-    const n = near ? near.n : estimate >= 0 && !journal.has(estimate) ? estimate
-      : journal.nearest(journal.atTime(us) + 1, -1, PRESENT);
+    let n;
+    if (near) n = near.n;
+    else if (estimate >= 0 && !journal.has(estimate)) n = estimate;
+    else n = journal.nearest(journal.atTime(us) + 1, -1, PRESENT);
     if (n >= 0 && !store.loading) this.onSelect(n);
   }
 

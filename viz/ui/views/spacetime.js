@@ -181,7 +181,10 @@ export class SpaceTimeView extends HTMLElement {
     if (!Number.isFinite(start)) return;
     // The lessons are about heartbeats and timeouts too.
     const isLesson = store.view === "lesson";
-    if (isLesson !== this.isLesson) this.byTime = this.isLesson = isLesson;
+    if (isLesson !== this.isLesson) {
+      this.isLesson = isLesson;
+      this.byTime = isLesson;
+    }
     const exchange = this.byTime ? undefined : store.replay.exchanges.before(store.cursorEnd);
     if (!this.byTime && !exchange) this.#loadExchange(store);
     const events = exchange?.events().filter(({ n }) => n < (store.paused?.n ?? Infinity)) ?? [];
@@ -328,7 +331,9 @@ export class SpaceTimeView extends HTMLElement {
     const faded = (/** @type {Dot} */ dot) => store.onlyCauses && !chain.has(dot.n);
     for (const dot of scene.dots) {
       const [x, y] = [axis(dot.at, dot.n), lane(dot.lane)];
-      context.globalAlpha = faded(dot) ? 0.15 : dot.n >= store.cursorEnd ? 0.4 : 1;
+      if (faded(dot)) context.globalAlpha = 0.15;
+      else if (dot.n >= store.cursorEnd) context.globalAlpha = 0.4;
+      else context.globalAlpha = 1;
       context.fillStyle = colorOf(dot);
       context.strokeStyle = themeColor("page");
       context.lineWidth = 1.5;

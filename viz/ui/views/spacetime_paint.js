@@ -48,7 +48,9 @@ export function paintNames(context, names, scene, lane) {
  * @param {number} zero The time in µs that is labeled 0.
  */
 export function paintTicks(context, start, span, axis, height, zero) {
-  const digits = span < 20_000 ? 4 : span < 2e6 ? 2 : 1;
+  let digits = 1;
+  if (span < 20_000) digits = 4;
+  else if (span < 2e6) digits = 2;
   context.lineWidth = 1;
   context.textAlign = "center";
   for (const us of ticks(start - zero, start + span - zero, 6)) {
@@ -87,7 +89,9 @@ export function paintFaults(context, scene, axis, height) {
 export function paintBars(context, scene, axis, lane) {
   for (const bar of scene.bars) {
     const [x1, x2, y] = [axis(bar.from, bar.fromN), axis(bar.to, bar.toN), lane(bar.lane)];
-    const thick = bar.role === "leader" ? 8 : bar.role.endsWith("candidate") ? 6 : 4;
+    let thick = 4;
+    if (bar.role === "leader") thick = 8;
+    else if (bar.role.endsWith("candidate")) thick = 6;
     context.fillStyle = termFill(bar.term);
     context.globalAlpha = bar.alive ? 0.6 : 0.15;
     context.fillRect(x1, y - thick / 2, Math.max(x2 - x1, 1), thick);
@@ -126,14 +130,22 @@ export function paintArrows(context, store, arrows, axis, lane, chain) {
     const inChain = chain.has(arrow.sent) && chain.has(arrow.end);
     // Arrows outside the causal chain fade most, then those after the cursor, then heartbeats.
     const faded = store.onlyCauses && !inChain;
-    const alpha = faded ? 0.08 : arrow.sent >= store.cursorEnd ? 0.3 : arrow.routine ? 0.55 : 1;
+    let alpha = 1;
+    if (faded) alpha = 0.08;
+    else if (arrow.sent >= store.cursorEnd) alpha = 0.3;
+    else if (arrow.routine) alpha = 0.55;
     const color = colorOf(arrow);
     if (many && !inChain && !arrow.lost) {
-      addClippedLine((paths[color + alpha] ??= [new Path2D(), color, alpha])[0], x1, y1, x2, y2);
+      const style = color + alpha;
+      paths[style] ??= [new Path2D(), color, alpha];
+      addClippedLine(paths[style][0], x1, y1, x2, y2);
     } else above.push(() => {
-      context.strokeStyle = context.fillStyle = color;
+      context.strokeStyle = color;
+      context.fillStyle = color;
       context.globalAlpha = alpha;
-      context.lineWidth = inChain ? 3 : arrow.routine ? 1 : 1.5;
+      if (inChain) context.lineWidth = 3;
+      else if (arrow.routine) context.lineWidth = 1;
+      else context.lineWidth = 1.5;
       // Replies use long dashes, because many short ones take as long to paint as everything else.
       if (arrow.reply) context.setLineDash([12, 6]);
       if (arrow.lost || arrow.end < 0) context.setLineDash([2, 3]);

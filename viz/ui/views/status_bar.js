@@ -31,6 +31,16 @@ function bannerText({ phase, notice, pullError, source }) {
     `works: ${pullError}` : "");
 }
 
+/**
+ * Returns the name of the data source, or "" for a live cluster.
+ * @param {Timeline} timeline
+ */
+function sourceName({ source, recorded, hasArchive }) {
+  if (source !== "") return source;
+  if (recorded) return "a recording";
+  return hasArchive ? "an archive" : "";
+}
+
 export class StatusBar {
   constructor() {
     this.text = el("span");
@@ -48,8 +58,7 @@ export class StatusBar {
   /** @param {Timeline} timeline */
   draw(timeline) {
     const { phase, summary, live } = timeline;
-    const source = timeline.source ||
-      (timeline.recorded ? "a recording" : timeline.hasArchive ? "an archive" : "");
+    const source = sourceName(timeline);
     const at = summary?.at ?? 0;
     const container = byId("source");
     const isSimulated = timeline.hasLessons && phase.name === "live";
@@ -57,7 +66,9 @@ export class StatusBar {
     setText(this.text, source === "" ? label : sanitize(source, 80));
     setText(this.time, at > 0 ? formatCursorTime(at) : "");
     setText(this.back, live ? "Back to now" : "To the end");
-    const kind = at > 0 ? "past" : live && phase.name === "live" ? "live" : "still";
+    let kind = "still";
+    if (at > 0) kind = "past";
+    else if (live && phase.name === "live") kind = "live";
     if (container.className !== `source ${kind}`) {
       container.className = `source ${kind}`;
       container.replaceChildren(...(at > 0 ? [this.past, this.back] : [el("i"), this.text]));
