@@ -76,8 +76,9 @@ export class RowView {
     let text = description;
     if (fold) text = foldText(fold);
     else if (repeated) text = repeated.describe(description, this.others);
-    // With its border, each character of the flag is about 1.4 times as wide as one of the text.
-    setText(this.text, sanitize(text, maxChars - flag.length * 1.4));
+    // The flag's border, padding and gap are about as wide as three characters.
+    const flagChars = flag === "" ? 0 : flag.length + 3;
+    setText(this.text, sanitize(text, maxChars - flagChars));
     if (maxChars) return;
     setText(this.label, sanitize(row.kind.label, 12));
   }
