@@ -62,3 +62,9 @@ test("the memory for tracking repeats is bounded", () => {
   assert.ok(recent.size + older.size <= 1024);
   assert.equal(client.journal.repeated.size, 0);
 });
+
+test("another program's log lines share a row only if their fields are equal", () => {
+  const lines = [1, 2, 2].map((Index, n) => ({ n, at: n, node: "n1", type: "log", text: "sent",
+    d: { msg: "sent", kv: { request: { Index } } } }));
+  assert.deepEqual(rowsOf(lines), ["sent", "2 × sent"]);
+});

@@ -66,7 +66,9 @@ function withoutTime(text) {
  * Returns a string that is equal for events that belong in the same group.
  * @param {ClusterEvent} event
  */
-function groupKey({ type, node, text = "", d = {} }) {
+function groupKey({ type, node, seq, text = "", d = {} }) {
+  // The text of another program's log line omits its nested fields.
+  if (type === "log" && seq === undefined) return `${node} ${text} ${JSON.stringify(d)}`;
   if (type === "msg.drop") return `${node} loses of ${d["from"]}: ${d["why"]}`;
   return `${node} ${type === "timer.fire" ? withoutTime(text) : text}`;
 }
