@@ -104,7 +104,8 @@ function publishCursor() {
     timeline.setCursorSummary(summarizeCursor(store));
   }
   if (store.notice === notice) return;
-  timeline.notice = notice = store.notice;
+  notice = store.notice;
+  timeline.notice = notice;
   timeline.onChange();
 }
 
@@ -320,7 +321,8 @@ filterBox.addEventListener("input", applyTypedFilter);
 filterBox.addEventListener("keydown", (event) => {
   if (event.key === "Enter") filterBox.blur();
 });
-cluster.onSelect = controls.onSelect = toggleNodeFilter;
+cluster.onSelect = toggleNodeFilter;
+controls.onSelect = toggleNodeFilter;
 controls.onAction = () => handleKey("l");
 spacetime.onSelect = selectEvent;
 scrub.onSelect = (/** @type {number} */ n) => void jump(n);
@@ -334,13 +336,12 @@ statusLine.onChecks = () => setView("checks");
 /** @type {typeof timeline.file} */
 let shownFile = null;
 
-/** Replaces the live events with those of the files that the user opened, if any. */
+/** Replaces the live events with those of the recording that the user opened, if any. */
 export function showFile() {
   const { file } = timeline;
   if (!file || file === shownFile) return;
   shownFile = file;
   store.notice = openEventLog(store, file.text, file.name, Date.now());
-  if (store.state) store.state.checks = file.checks;
   store.changed();
 }
 

@@ -66,7 +66,9 @@ function withoutTime(text) {
  * Returns a string that is equal for events that belong in the same group.
  * @param {ClusterEvent} event
  */
-function groupKey({ type, node, text = "", d = {} }) {
+function groupKey({ type, node, seq, text = "", d = {} }) {
+  // The text of another program's log line omits its nested fields.
+  if (type === "log" && seq === undefined) return `${node} ${text} ${JSON.stringify(d)}`;
   if (type === "msg.drop") return `${node} loses of ${d["from"]}: ${d["why"]}`;
   return `${node} ${type === "timer.fire" ? withoutTime(text) : text}`;
 }
@@ -93,7 +95,7 @@ export class RepeatGrouper {
     const flags = notableFlags(event);
     // After a role change, fault or violation, an identical event has a different meaning.
     if (flags & (FAULT | VIOLATION) || event.type === "role.change") this.reset();
-    if (flags !== 0 || event.inferred) return null;
+    if (flags !== 0) return null;
     const key = groupKey(event);
     const existing = this.recent.get(key) ?? this.older.get(key);
     if (existing && event.at - existing.at < GROUP_SPAN_US) return existing;

@@ -51,23 +51,26 @@ class FindingCard {
    * @param {boolean} mayExpand
    */
   draw(finding, { live, clock }, mayExpand) {
-    const { cause, severity, from, to, ongoing, count, evidence, sample, advice } = finding;
+    const { cause, severity, from, to, ongoing, count, sample, advice } = finding;
     const state = live && !ongoing ? "ended" : severity;
     setAttribute(this.element, "class", `finding is-${state}`);
     setAttribute(this.element, "data-cause", cause);
     setAttribute(this.element, "data-members", sanitize(finding.members.join(" ")));
     // The user's choice lasts until the default changes.
     const expanded = mayExpand && state !== "ended" && state !== "info";
-    if (expanded !== this.expanded) this.element.open = this.expanded = expanded;
+    if (expanded !== this.expanded) {
+      this.expanded = expanded;
+      this.element.open = expanded;
+    }
     const times = [...new Set([from, to].flatMap((at) => (at ? [dayTime(at, clock)] : [])))];
     setText(this.explanation,
       (state === "ended" ? "Ended: " : "") + sanitize(finding.explanation, TEXT_CHARS_MAX));
     const since = finding.since ? dayTime(finding.since, clock) : times[0];
     setText(this.facts, [state, cause, ongoing ? `since ${since}` : times.join(" to "),
-      `${formatCount(count)}\u00a0${evidence ? "line" : "sample"}${count === 1 ? "" : "s"}`,
+      `${formatCount(count)}\u00a0sample${count === 1 ? "" : "s"}`,
     ].filter(Boolean).join(" · "));
     setText(this.consequence, sanitize(finding.consequence, TEXT_CHARS_MAX));
-    setText(this.sample, sanitize([evidence, sample].filter(Boolean).join(": "), TEXT_CHARS_MAX));
+    setText(this.sample, sanitize(sample, TEXT_CHARS_MAX));
     const view = (live && EVIDENCE_VIEWS.find(([causes]) => causes.test(cause))?.[1]) || "events";
     this.link.href = `#view=${view}`;
     setText(this.link, `Show ${view}`);
@@ -120,7 +123,9 @@ export class FindingsView extends HTMLElement {
     }
     setChildren(this.listed, listed);
     setChildren(this.folded, folded);
-    const kind = listed.length > 0 ? "more" : live ? "earlier or informational" : "informational";
+    let kind = "informational";
+    if (listed.length > 0) kind = "more";
+    else if (live) kind = "earlier or informational";
     setText(this.foldLabel, `${folded.length} ${kind} finding${folded.length === 1 ? "" : "s"}`);
     this.hidden = findings.length === 0;
     this.heading.hidden = listed.length === 0;
