@@ -145,7 +145,8 @@ class Session {
       }
       check_files();
       if (follower_->is_verified()) {
-        if (!std::exchange(has_followed_, true)) {
+        if (!has_followed_) {
+          has_followed_ = true;
           shared_.may_need_tls = false;
           logging::log_info("following the source",
                             {{"endpoint", to_string(endpoint_)}, {"revision", published_.value}});
@@ -396,7 +397,8 @@ class Session {
                            {"size", cli::format_bytes(writer_.bytes(writer_.files().size() - 1))}});
       } else if (!base_job_ && Clock::now() >= shared_.next_base_attempt) {
         shared_.next_base_attempt = Clock::now() + settings_.interval;
-        if (is_base_due(base_users_version_ = read_users_version())) {
+        base_users_version_ = read_users_version();
+        if (is_base_due(base_users_version_)) {
           base_job_.emplace(writer_, settings_.source, endpoint_, follower_->revision());
         }
       }
@@ -499,7 +501,9 @@ void run_archiver(const Settings& settings,
     });
     if (session) {
       report_failures([&] { session->finish(); });
-      attempts = session->has_followed() ? 0 : attempts;
+      if (session->has_followed()) {
+        attempts = 0;
+      }
     }
     session.reset();
     std::this_thread::sleep_for(attempts > endpoints.size() ? read_interval : tick);

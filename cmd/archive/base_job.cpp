@@ -35,7 +35,9 @@ void BaseJob::download(const etcdclient::Options& source,
       const auto message =
           connection.transport().receive(stream, Clock::now() + std::chrono::milliseconds(100));
       if (etcdserverpb::SnapshotResponse response; message && response.ParseFromString(*message)) {
-        base_.time = base_.time == WallInstant{} ? net::wall_now() : base_.time;
+        if (base_.time == WallInstant{}) {
+          base_.time = net::wall_now();
+        }
         file_->write(response.blob());
         deadline = Clock::now() + silence_max;
       }
@@ -95,10 +97,11 @@ bool BaseJob::advance(store::archive::Writer& writer,
       return false;
     }
     step_.get();
-    if (std::exchange(is_downloaded_, true)) {
+    if (is_downloaded_) {
       writer.add_base(*file_, base_, users_version);
       return true;
     }
+    is_downloaded_ = true;
   }
   if (published >= base_.to) {
     step_ = std::async(std::launch::async, &BaseJob::compare, this, writer.path());

@@ -123,12 +123,22 @@ std::string_view result_label(Result result) {
   return "";
 }
 
+std::string_view json_name(Result result) {
+  switch (result) {
+    case Result::ok:
+      return "ok";
+    case Result::failed:
+      return "missing";
+    case Result::unknown:
+      return "unknown";
+  }
+  return "";
+}
+
 boost::json::array checks_to_json(const std::vector<Check>& checks) {
   boost::json::array array;
   for (const Check& check : checks) {
-    const std::string_view result = check.result == Result::ok       ? "ok"
-                                    : check.result == Result::failed ? "missing"
-                                                                     : "unknown";
+    const std::string_view result = json_name(check.result);
     array.push_back({{"name", check.name}, {"result", result}, {"text", check.message}});
   }
   return array;

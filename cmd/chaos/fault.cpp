@@ -75,8 +75,8 @@ std::string format_cidr(const Address& address) {
 }
 
 std::string format_address(const Address& address) {
-  return address.prefix_length == (address.is_ipv6 ? 128 : 32) ? address.host
-                                                               : format_cidr(address);
+  const bool is_single_host = address.prefix_length == (address.is_ipv6 ? 128 : 32);
+  return is_single_host ? address.host : format_cidr(address);
 }
 
 bool overlaps(const Address& a, const Address& b) {

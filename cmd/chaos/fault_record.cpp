@@ -249,7 +249,9 @@ Shaping shaping_from_json(const json::object& object) {
 FirewallBlock block_from_json(const json::object& object) {
   FirewallBlock block;
   for (const BlockMode mode : {BlockMode::drop, BlockMode::reject, BlockMode::reset}) {
-    block.mode = get_string(object, "mode") == to_string(mode) ? mode : block.mode;
+    if (get_string(object, "mode") == to_string(mode)) {
+      block.mode = mode;
+    }
   }
   return block;
 }

@@ -321,9 +321,14 @@ std::vector<FilterMatch> build_filter_matches(const PacketSelector& selector,
       choose_classifier(!selector.peers.empty(), fault.port.has_value(), direction, available);
   std::vector<FilterMatch> matches;
   const auto add = [&](const PacketPattern& pattern) {
-    Args args = classifier == Classifier::matchall ? Args{"matchall"}
-                : classifier == Classifier::u32    ? u32_args(pattern, peer_side)
-                                                   : flower_args(pattern, peer_side);
+    Args args;
+    if (classifier == Classifier::matchall) {
+      args = Args{"matchall"};
+    } else if (classifier == Classifier::u32) {
+      args = u32_args(pattern, peer_side);
+    } else {
+      args = flower_args(pattern, peer_side);
+    }
     matches.push_back({.classifier = classifier,
                        .protocol = pattern.is_ipv6 ? "ipv6" : "ip",
                        .priority = priority + (pattern.is_ipv6 ? 1 : 0),

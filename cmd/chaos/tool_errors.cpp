@@ -154,7 +154,9 @@ Diagnosis no_qdisc_unless_delete(const Failure& failure) {
 Diagnosis no_classifier(const Failure& failure) {
   std::string kind = "classifier";
   for (const std::string_view name : {"u32", "flower", "matchall"}) {
-    kind = failure.has_arg(name) ? std::string(name) : kind;
+    if (failure.has_arg(name)) {
+      kind = name;
+    }
   }
   return {.exit_code = ExitCode::unsupported,
           .message = missing_module_message("cls_" + kind),

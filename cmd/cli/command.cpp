@@ -178,7 +178,9 @@ const Flag* Command::find_flag(const std::string& name) const {
 const Flag* Command::find_flag_in_subtree(const std::string& name) const {
   const Flag* found = find_own_flag(name);
   for (const Command* command : commands()) {
-    found = found != nullptr ? found : command->find_flag_in_subtree(name);
+    if (found == nullptr) {
+      found = command->find_flag_in_subtree(name);
+    }
   }
   return found;
 }

@@ -69,8 +69,9 @@ void resolve_etcdctl_flags(CredentialFlags& flags,
                            std::string& endpoints,
                            const Environment& environment) {
   const auto fall_back = [&](std::string& value, std::string_view flag) {
-    value =
-        value.empty() ? environment(env_var_for_flag(flag, etcdctl_prefix)).value_or("") : value;
+    if (value.empty()) {
+      value = environment(env_var_for_flag(flag, etcdctl_prefix)).value_or("");
+    }
   };
   fall_back(endpoints, "endpoints");
   if (flags.certs.empty()) {
@@ -85,7 +86,9 @@ void resolve_etcdctl_flags(CredentialFlags& flags,
     fall_back(flags.password, "password");
   }
   if (endpoints.starts_with("http://")) {
-    flags.cacert = flags.cert = flags.key = "";
+    flags.cacert.clear();
+    flags.cert.clear();
+    flags.key.clear();
   }
   if (flags.cert.empty() != flags.key.empty() || (!flags.cert.empty() && flags.cacert.empty())) {
     throw UsageError("a client certificate requires all of -cert, -key and -cacert");

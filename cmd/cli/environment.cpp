@@ -16,7 +16,13 @@ std::optional<std::string> empty_environment(const std::string&) { return std::n
 std::string env_var_for_flag(std::string_view flag, std::string_view prefix) {
   std::string name(prefix);
   for (const char c : flag) {
-    name += c == '-' ? '_' : (c >= 'a' && c <= 'z') ? static_cast<char>(c - 'a' + 'A') : c;
+    if (c == '-') {
+      name += '_';
+    } else if (c >= 'a' && c <= 'z') {
+      name += static_cast<char>(c - 'a' + 'A');
+    } else {
+      name += c;
+    }
   }
   return name;
 }

@@ -9,14 +9,24 @@
 namespace graftd::cli {
 namespace {
 
+// Returns the size of the UTF-8 character that begins with `first_byte`.
+std::size_t character_bytes(unsigned char first_byte) {
+  if (first_byte >= 0xf0) {
+    return 4;
+  }
+  if (first_byte >= 0xe0) {
+    return 3;
+  }
+  return first_byte >= 0xc0 ? 2 : 1;
+}
+
 // Returns the number of bytes at the end of `text` that begin a UTF-8 character but do not complete
 // it.
 std::size_t partial_character_bytes(std::string_view text) {
   for (std::size_t count = 1; count <= std::min<std::size_t>(3, text.size()); ++count) {
     const auto byte = static_cast<unsigned char>(text[text.size() - count]);
     if ((byte & 0xc0U) != 0x80) {
-      const std::size_t size = byte >= 0xf0 ? 4 : byte >= 0xe0 ? 3 : byte >= 0xc0 ? 2 : 1;
-      return count < size ? count : 0;
+      return count < character_bytes(byte) ? count : 0;
     }
   }
   return 0;
@@ -26,7 +36,8 @@ std::size_t partial_character_bytes(std::string_view text) {
 
 bool EscapingBuffer::write_verbatim(std::string_view bytes) {
   const std::lock_guard lock(mutex_);
-  return write_escaped(std::exchange(partial_character_, {})) && write_to_target(bytes);
+  const std::string pending = std::exchange(partial_character_, {});
+  return write_escaped(pending) && write_to_target(bytes);
 }
 
 std::streamsize EscapingBuffer::xsputn(const char* bytes, std::streamsize size) {
@@ -48,7 +59,8 @@ EscapingBuffer::int_type EscapingBuffer::overflow(int_type c) {
 
 int EscapingBuffer::sync() {
   const std::lock_guard lock(mutex_);
-  return write_escaped(std::exchange(partial_character_, {})) ? target_.pubsync() : -1;
+  const std::string pending = std::exchange(partial_character_, {});
+  return write_escaped(pending) ? target_.pubsync() : -1;
 }
 
 // Writes once, so that a line on an unbuffered stream is not interleaved with other output.

@@ -42,7 +42,10 @@ std::string Flag::value_name() const {
   }
   // TEXT, INT and UINT are CLI11's defaults.
   const std::string type = option_.get_type_name();
-  return type.starts_with("UINT") || type.starts_with("INT") ? "N" : type == "TEXT" ? "..." : type;
+  if (type.starts_with("UINT") || type.starts_with("INT")) {
+    return "N";
+  }
+  return type == "TEXT" ? "..." : type;
 }
 
 bool Flag::takes_value() const { return option_.get_items_expected_max() > 0; }

@@ -271,10 +271,16 @@ std::string format_duration(Duration duration) {
 
 std::string format_bytes(std::uint64_t bytes) {
   const auto mib = static_cast<double>(bytes) / (1 << 20);
-  return mib >= 1024     ? fmt::format("{:.4g}GiB", mib / 1024)
-         : mib >= 1      ? fmt::format("{:.4g}MiB", mib)
-         : bytes >= 1024 ? fmt::format("{:.4g}KiB", mib * 1024)
-                         : fmt::format("{}B", bytes);
+  if (mib >= 1024) {
+    return fmt::format("{:.4g}GiB", mib / 1024);
+  }
+  if (mib >= 1) {
+    return fmt::format("{:.4g}MiB", mib);
+  }
+  if (bytes >= 1024) {
+    return fmt::format("{:.4g}KiB", mib * 1024);
+  }
+  return fmt::format("{}B", bytes);
 }
 
 }  // namespace graftd::cli

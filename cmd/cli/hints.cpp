@@ -35,9 +35,9 @@ std::string command_names(const Command& command, const std::string& conjunction
   const std::vector<const Command*> commands = command.commands();
   std::string names;
   for (const Command* subcommand : commands) {
-    names += names.empty()                   ? ""
-             : subcommand == commands.back() ? fmt::format(" {} ", conjunction)
-                                             : ", ";
+    if (!names.empty()) {
+      names += subcommand == commands.back() ? fmt::format(" {} ", conjunction) : ", ";
+    }
     names += subcommand->name();
   }
   return names;
@@ -68,7 +68,12 @@ std::size_t edit_distance(const std::string& from, const std::string& to) {
 }  // namespace
 
 std::string nearest_name(const std::string& word, const std::vector<std::string>& names) {
-  std::size_t limit = word.size() < 3 ? 1 : word.size() < 6 ? 2 : 3;
+  std::size_t limit = 3;
+  if (word.size() < 3) {
+    limit = 1;
+  } else if (word.size() < 6) {
+    limit = 2;
+  }
   std::string best;
   for (const std::string& name : names) {
     if (const std::size_t distance = edit_distance(word, name); distance < limit) {

@@ -80,7 +80,9 @@ std::string format_loads(const std::vector<json::object>& loads, bool of_clients
   }
   for (const json::object& load : loads) {
     std::string prefix = bytes_field(load, "prefix");
-    prefix = !prefix.empty() ? prefix : load.contains("prefix") ? "(all keys)" : "-";
+    if (prefix.empty()) {
+      prefix = load.contains("prefix") ? "(all keys)" : "-";
+    }
     rows.push_back({of_clients ? client_of(load).describe() : prefix,
                     cli::field_text(load, "requests"),
                     size_cell(load, "bytes"),
@@ -191,11 +193,14 @@ int run_du(Context& context) {
   if (!context.options.at.is_latest() && context.archive == nullptr) {
     throw cli::UsageError("du -at requires -from, because a member adds up only its latest state");
   }
-  const std::string query =
-      fmt::format("prefix={}&limit={}{}",
-                  http::percent_encode(context.operands.empty() ? "" : context.operands.front()),
-                  context.options.limit != 0 ? context.options.limit : 30,
-                  context.options.local ? "&level=local" : "");
+  std::string query = "prefix=";
+  if (!context.operands.empty()) {
+    query += http::percent_encode(context.operands.front());
+  }
+  query += fmt::format("&limit={}", context.options.limit != 0 ? context.options.limit : 30);
+  if (context.options.local) {
+    query += "&level=local";
+  }
   return report_read(
       context,
       context.cluster.call("GET", "/v1/usage", query, "", cli::RequestKind::read),
@@ -265,7 +270,10 @@ int run_top(Context& context) {
   for (const std::string& failure : failures) {
     context.streams.err << "graftd client: " << failure << "\n";
   }
-  return failures.empty() ? 0 : members.empty() && !is_denied ? exit_unavailable : exit_failure;
+  if (failures.empty()) {
+    return 0;
+  }
+  return members.empty() && !is_denied ? exit_unavailable : exit_failure;
 }
 
 }  // namespace graftd::client

@@ -133,9 +133,10 @@ http::Headers condition_headers(const Options& options) {
 // Returns the query parameter that attaches the key to a lease (-ttl or -lease), or an empty
 // string.
 std::string lease_query(const Options& options) {
-  return options.ttl             ? fmt::format("ttl={}ms", options.ttl->count() / 1000)
-         : options.lease.empty() ? ""
-                                 : "lease=" + std::to_string(parse_lease_id(options.lease));
+  if (options.ttl) {
+    return fmt::format("ttl={}ms", options.ttl->count() / 1000);
+  }
+  return options.lease.empty() ? "" : "lease=" + std::to_string(parse_lease_id(options.lease));
 }
 
 // Sends a single-key request and reports it to vizor. `kind` is "put", "get" or "del".
@@ -151,11 +152,11 @@ cli::CallResult call_and_report(Context& context,
               : lease_query(context.options);
   // A read with parameters may return an old value, so it must not be checked for linearizability.
   const bool is_reported = !is_read || query.empty();
-  const std::uint64_t operation_id =
-      is_reported
-          ? context.reporter.emit_invoke(
-                kind, key, kind == "put" ? std::optional<std::string_view>(value) : std::nullopt)
-          : 0;
+  std::uint64_t operation_id = 0;
+  if (is_reported) {
+    operation_id = context.reporter.emit_invoke(
+        kind, key, kind == "put" ? std::optional<std::string_view>(value) : std::nullopt);
+  }
   const http::Headers condition = condition_headers(context.options);
   cli::CallResult result =
       context.cluster.call(method,

@@ -152,7 +152,8 @@ class LockClient {
     if (!retry_forever_) {
       throw std::runtime_error(message);
     }
-    if (!std::exchange(has_warned_, true)) {
+    if (!has_warned_) {
+      has_warned_ = true;
       context_.streams.err << "graftd client: " << message << "\ngraftd client: retrying\n"
                            << std::flush;
     }

@@ -21,7 +21,9 @@ std::vector<std::filesystem::path> login_token_files(const Options& options,
                                                      const cli::Environment& environment) {
   const std::string home = environment("HOME").value_or("");
   std::string state_home = environment("XDG_STATE_HOME").value_or("");
-  state_home = state_home.empty() && !home.empty() ? home + "/.local/state" : state_home;
+  if (state_home.empty() && !home.empty()) {
+    state_home = home + "/.local/state";
+  }
   std::error_code ec;
   const std::string certs = std::filesystem::canonical(options.credentials.certs, ec);
   std::vector<std::filesystem::path> files;

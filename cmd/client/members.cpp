@@ -64,11 +64,12 @@ std::string unknown_member_error(const std::string& id, const boost::json::array
       address_hint = "; that is the address of " + name;
     }
   }
-  return names.empty()
-             ? ""
-             : fmt::format("unknown member \"{}\"{}",
-                           id,
-                           address_hint.empty() ? "; the members are " + names : address_hint);
+  if (names.empty()) {
+    return "";
+  }
+  return fmt::format("unknown member \"{}\"{}",
+                     id,
+                     address_hint.empty() ? "; the members are " + names : address_hint);
 }
 
 // Reports the result of a change to the member `id`. After a rejection it checks whether the member

@@ -308,9 +308,13 @@ Options validate(Flags flags, const cli::Invocation& invocation) {
   if (!flags.revision.empty()) {
     options.at = cli::parse_when("-revision", flags.revision);
   }
-  options.scope.match = flags.is_exact  ? viz::revert::Scope::Match::exact
-                        : flags.is_glob ? viz::revert::Scope::Match::glob
-                                        : viz::revert::Scope::Match::prefix;
+  if (flags.is_exact) {
+    options.scope.match = viz::revert::Scope::Match::exact;
+  } else if (flags.is_glob) {
+    options.scope.match = viz::revert::Scope::Match::glob;
+  } else {
+    options.scope.match = viz::revert::Scope::Match::prefix;
+  }
   const std::vector<std::string> path = invocation.command.path();
   options.arguments.assign(path.begin() + std::ssize(client.path()), path.end());
   options.arguments.insert(

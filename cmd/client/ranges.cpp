@@ -68,20 +68,21 @@ cli::CallResult read_page(cli::ClusterClient& cluster,
                                          query.keys_only ? "&keys" : "",
                                          read_parameters(query.at, query.local));
   const std::string with_after = target + "&after=" + http::percent_encode(after);
-  const bool uses_url = !after.empty() && with_after.size() <= query_bytes_max;
-  return cluster.call("GET",
-                      "/v1/kv",
-                      uses_url ? with_after : target,
-                      uses_url ? "" : after,
-                      cli::RequestKind::read);
+  if (!after.empty() && with_after.size() <= query_bytes_max) {
+    return cluster.call("GET", "/v1/kv", with_after, "", cli::RequestKind::read);
+  }
+  return cluster.call("GET", "/v1/kv", target, after, cli::RequestKind::read);
 }
 
 }  // namespace
 
 std::string read_parameters(const store::archive::When& at, bool local) {
-  const std::string point = at.revision ? fmt::format("&revision={}", at.revision->value)
-                            : at.time   ? "&at=" + format_rfc3339_us(*at.time)
-                                        : "";
+  std::string point;
+  if (at.revision) {
+    point = fmt::format("&revision={}", at.revision->value);
+  } else if (at.time) {
+    point = "&at=" + format_rfc3339_us(*at.time);
+  }
   return point + (local ? "&level=local" : "");
 }
 

@@ -155,9 +155,12 @@ class Revert {
   void print(const viz::revert::Step& step) const {
     if (options_.output == OutputFormat::json) {
       const bool is_text = to_valid_utf8(step.key) == step.key;
-      boost::json::object line{
-          {"action", step.action()},
-          {is_text ? "key" : "key_base64", is_text ? step.key : net::encode_base64(step.key)}};
+      boost::json::object line{{"action", step.action()}};
+      if (is_text) {
+        line["key"] = step.key;
+      } else {
+        line["key_base64"] = net::encode_base64(step.key);
+      }
       if (!step.skipped.empty()) {
         line["reason"] = to_valid_utf8(step.skipped);
       }
@@ -181,9 +184,13 @@ class Revert {
     }
     const std::string source = fmt::format(
         "revision {}{}", revision_.value, options_.from.empty() ? "" : " of " + options_.from);
-    messages() << (!plan_.steps.empty()  ? fmt::format("Back to {}: {}.\n", source, plan_.summary())
-                   : scope_.only_deleted ? fmt::format("No key was deleted since {}.\n", source)
-                                         : fmt::format("Nothing differs from {}.\n", source));
+    if (!plan_.steps.empty()) {
+      messages() << fmt::format("Back to {}: {}.\n", source, plan_.summary());
+    } else if (scope_.only_deleted) {
+      messages() << fmt::format("No key was deleted since {}.\n", source);
+    } else {
+      messages() << fmt::format("Nothing differs from {}.\n", source);
+    }
     for (const std::string& note : plan_.notes) {
       messages() << note << "\n";
     }

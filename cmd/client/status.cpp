@@ -153,9 +153,10 @@ std::string format_findings(const std::vector<viz::diagnosis::Finding>& findings
 std::string_view format_problem(const EndpointStatus& node,
                                 const viz::diagnosis::Verdict& verdict) {
   using viz::diagnosis::Standing;
-  const Standing standing = verdict.members.contains(node.id) ? verdict.members.at(node.id)
-                            : node.error.empty()              ? Standing::serving
-                                                              : Standing::unreported;
+  Standing standing = node.error.empty() ? Standing::serving : Standing::unreported;
+  if (verdict.members.contains(node.id)) {
+    standing = verdict.members.at(node.id);
+  }
   if (node.error.find("this node is starting") != std::string::npos) {
     return "starting";
   }
@@ -208,10 +209,15 @@ std::string format_status_table(const cli::Streams& streams,
     row.push_back(format_quota(node));
     row.push_back(node.report ? node.report->version : "-");
     row.emplace_back(format_problem(node, verdict));
-    colors.push_back(!node.error.empty()   ? std::optional(cli::Color::red)
-                     : !row.back().empty() ? std::optional(cli::Color::yellow)
-                     : row[2] == "leader"  ? std::optional(cli::Color::green)
-                                           : std::nullopt);
+    std::optional<cli::Color> color;
+    if (!node.error.empty()) {
+      color = cli::Color::red;
+    } else if (!row.back().empty()) {
+      color = cli::Color::yellow;
+    } else if (row[2] == "leader") {
+      color = cli::Color::green;
+    }
+    colors.push_back(color);
     rows.push_back(std::move(row));
   }
   for (const auto& [id, standing] : verdict.members) {
@@ -371,7 +377,10 @@ int run_status(Context& context) {
   }
   context.streams.err << errors;
   const bool is_healthy = failed_count == 0 && !verdict.needs_action;
-  return failed_count == nodes.size() ? exit_unavailable : is_healthy ? 0 : exit_failure;
+  if (failed_count == nodes.size()) {
+    return exit_unavailable;
+  }
+  return is_healthy ? 0 : exit_failure;
 }
 
 }  // namespace graftd::client

@@ -65,8 +65,10 @@ std::string validate_action(const Context& context, const cli::CommandSpec& spec
     if (count == 0 || (count_matches && action.name == context.operands.front())) {
       return action.name;
     }
-    usage +=
-        (usage.empty() ? "" : ", ") + action.name + (count_min == 1 ? "" : " ") + action.operands;
+    if (!usage.empty()) {
+      usage += ", ";
+    }
+    usage += action.name + (count_min == 1 ? "" : " ") + action.operands;
   }
   throw cli::UsageError(
       fmt::format("wrong number of arguments; {} takes one of: {}", spec.name, usage));

@@ -58,7 +58,9 @@ class Watcher {
           return report_error(context_, *result);
         }
         errors += "\n  " + cli::describe_failure(endpoint, result);
-        last_contact = received_message_ ? Clock::now() : last_contact;
+        if (received_message_) {
+          last_contact = Clock::now();
+        }
       }
       if (Clock::now() - last_contact > context_.options.timeout) {
         context_.streams.err << "graftd client: watch failed on every endpoint:" << errors << "\n";
@@ -106,11 +108,13 @@ class Watcher {
         .stream(request, watch_idle_timeout, [&](std::string_view chunk) {
           partial_line += chunk;
           std::size_t begin = 0;
-          for (std::size_t end = 0; (end = partial_line.find('\n', begin)) != std::string::npos;) {
+          std::size_t end = partial_line.find('\n');
+          while (end != std::string::npos) {
             if (!handle_line(partial_line.substr(begin, end - begin))) {
               return false;
             }
             begin = end + 1;
+            end = partial_line.find('\n', begin);
           }
           partial_line.erase(0, begin);
           return true;

@@ -201,7 +201,9 @@ void read_environment(const std::vector<std::string>& names,
 
 std::string to_lowercase(std::string text) {
   for (char& c : text) {
-    c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+    if (c >= 'A' && c <= 'Z') {
+      c = static_cast<char>(c - 'A' + 'a');
+    }
   }
   return text;
 }

@@ -347,10 +347,13 @@ void set_sizes(const Settings& settings, node::Options& options) {
   node::set_etcd_txn_ops_max(options, at_most(&Settings::max_txn_ops, node::etcd_txn_ops_ceiling));
   // In etcd, a negative value disables the quota.
   const std::int64_t quota = settings.quota_backend_bytes;
-  node::set_quota(options,
-                  quota < 0    ? kv::quota_bytes_max
-                  : quota == 0 ? std::uint64_t{2} << 30
-                               : at_most(&Settings::quota_backend_bytes, kv::quota_bytes_max));
+  if (quota < 0) {
+    node::set_quota(options, kv::quota_bytes_max);
+  } else if (quota == 0) {
+    node::set_quota(options, std::uint64_t{2} << 30);
+  } else {
+    node::set_quota(options, at_most(&Settings::quota_backend_bytes, kv::quota_bytes_max));
+  }
 }
 
 void set_compaction(const Settings& settings, replica::Options& options) {

@@ -24,7 +24,13 @@ std::string escape_roff(const std::string& text) {
       in_backquotes = !in_backquotes;
       result += in_backquotes ? "\\fB" : "\\fR";
     } else {
-      result += c == '\\' ? "\\e" : c == '-' ? "\\-" : std::string(1, c);
+      if (c == '\\') {
+        result += "\\e";
+      } else if (c == '-') {
+        result += "\\-";
+      } else {
+        result += c;
+      }
     }
   }
   return result;

@@ -94,8 +94,9 @@ int run_restore(const Flags& flags, const std::string& path) {
                  "of its own, as in etcd; to restore several members, give each its --name\n";
   }
   options.file = path;
-  options.data_directory =
-      options.data_directory.empty() ? options.id + ".etcd" : options.data_directory;
+  if (options.data_directory.empty()) {
+    options.data_directory = options.id + ".etcd";
+  }
   options.checksum =
       flags.skip_hash_check ? SnapshotFile::Checksum::ignore : SnapshotFile::Checksum::require;
   restore(options);

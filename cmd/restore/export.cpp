@@ -162,22 +162,25 @@ void print_result(const FinalState& state,
   for (const boost::json::value& loss : losses) {
     std::cout << "Damage: " << escape_controls(loss.get_string()) << "\n";
   }
+  const std::string of_cluster =
+      state.cluster.text.empty() ? "" : " of cluster " + escape_controls(state.cluster.text);
   std::cout << fmt::format(
-      "Exported {} {}{} at revision {} to {}.\nThe log ends at term {}, index "
-      "{}.\n{}\n",
+      "Exported {} {}{} at revision {} to {}.\nThe log ends at term {}, index {}.\n",
       state.store.size(),
       state.store.size() == 1 ? "key" : "keys",
-      state.cluster.text.empty() ? "" : " of cluster " + escape_controls(state.cluster.text),
+      of_cluster,
       revision,
       file,
       state.position.term.value,
-      state.position.index.value,
-      losses.empty()
-          ? "To lose no write, stop all members and export each. Take the file with the highest "
-            "term "
-            "and, among those, the highest index, and restore that one file on every member."
-          : "This file may be incomplete, so prefer the export of an undamaged member. On etcd, "
-            "restore it with --bump-revision and --mark-compacted.");
+      state.position.index.value);
+  if (losses.empty()) {
+    std::cout
+        << "To lose no write, stop all members and export each. Take the file with the highest "
+           "term and, among those, the highest index, and restore that one file on every member.\n";
+  } else {
+    std::cout << "This file may be incomplete, so prefer the export of an undamaged member. On "
+                 "etcd, restore it with --bump-revision and --mark-compacted.\n";
+  }
 }
 
 void reject_file_inside(const std::string& directory, const std::string& file) {

@@ -73,7 +73,9 @@ bool Deduplicator::is_new(const std::string& message, Clock::time_point now) {
   const auto found = logged_at_.find(message);
   if (found != logged_at_.end()) {
     const bool is_expired = now - found->second >= repeat_interval;
-    found->second = is_expired ? now : found->second;
+    if (is_expired) {
+      found->second = now;
+    }
     return is_expired;
   }
   if (logged_at_.size() >= messages_max) {

@@ -69,7 +69,9 @@ bool shorten_longest_string(Message& message) {
   constexpr std::size_t string_bytes_min = 32;
   std::string* longest = &message.text;
   for (Field& field : message.fields) {
-    longest = field.value.size() > longest->size() ? &field.value : longest;
+    if (field.value.size() > longest->size()) {
+      longest = &field.value;
+    }
   }
   if (longest->size() <= string_bytes_min) {
     return false;

@@ -91,10 +91,8 @@ class KeyDeleter {
       keys_.push_back(task.key);
     }
     if (env_.reporter != nullptr) {
-      env_.reporter->emit_return(task.operation_id,
-                                 deleted         ? "ok"
-                                 : had_no_effect ? "refused"
-                                                 : "unknown");
+      const char* failure = had_no_effect ? "refused" : "unknown";
+      env_.reporter->emit_return(task.operation_id, deleted ? "ok" : failure);
     }
   }
 

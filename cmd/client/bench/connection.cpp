@@ -111,7 +111,8 @@ void Connection::read() {
 
 void Connection::on_response() {
   deadline_ = std::chrono::steady_clock::time_point::max();
-  if (std::exchange(timed_out_, false) || !parser_->get().keep_alive()) {
+  if (timed_out_ || !parser_->get().keep_alive()) {
+    timed_out_ = false;
     error_code ignored;
     socket_.close(ignored);
     connected_ = false;

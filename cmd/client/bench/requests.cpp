@@ -128,8 +128,11 @@ bool RequestGenerator::encode_next(std::string& text,
   }
   if (options_.api == Api::etcd) {
     body_ = "{\"key\":\"" + net::encode_base64(key_) + "\"";
-    body_ += is_read ? (local_ ? ",\"serializable\":true}" : "}")
-                     : ",\"value\":\"" + net::encode_base64(value_) + "\"}";
+    if (is_read) {
+      body_ += local_ ? ",\"serializable\":true}" : "}";
+    } else {
+      body_ += ",\"value\":\"" + net::encode_base64(value_) + "\"}";
+    }
     start_request(text, "POST", is_read ? "/v3/kv/range" : "/v3/kv/put", host);
     append_body(text, body_);
     return is_read;

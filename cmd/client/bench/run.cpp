@@ -196,11 +196,11 @@ class LoadGenerator {
     constexpr unsigned not_found = 404;
     const bool missing = transport_error.empty() && worker.connection->status() == not_found;
     if (error.empty()) {
-      env_.reporter->emit_return(worker.operation_id,
-                                 missing ? "missing" : "ok",
-                                 worker.is_read && !missing
-                                     ? std::optional<std::string_view>(worker.connection->body())
-                                     : std::nullopt);
+      std::optional<std::string_view> value;
+      if (worker.is_read && !missing) {
+        value = worker.connection->body();
+      }
+      env_.reporter->emit_return(worker.operation_id, missing ? "missing" : "ok", value);
       return;
     }
     env_.reporter->emit_return(worker.operation_id, had_no_effect ? "refused" : "unknown");
