@@ -54,13 +54,14 @@ boost::json::array spans_json(store::archive::Archive& archive) {
   boost::json::array spans;
   for (const Span& span : archive.spans()) {
     const bool has_base = !span.bases.empty();
-    boost::json::object object{
-        {"generation", span.back().generation},
-        {"from", format_rfc3339_us(has_base ? span.first_time() : span.front().time)},
-        {"to", format_rfc3339_us(span.back().time)},
-        {"first_revision", (has_base ? span.first_revision() : span.front().from).value},
-        {"last_revision", span.back().to.value},
-        {"bases", span.bases.size()}};
+    const WallInstant first_time = has_base ? span.first_time() : span.front().time;
+    const Revision first_revision = has_base ? span.first_revision() : span.front().from;
+    boost::json::object object{{"generation", span.back().generation},
+                               {"from", format_rfc3339_us(first_time)},
+                               {"to", format_rfc3339_us(span.back().time)},
+                               {"first_revision", first_revision.value},
+                               {"last_revision", span.back().to.value},
+                               {"bases", span.bases.size()}};
     if (!spans.empty()) {
       object["gap_reason"] = archive.describe_gap_before(span);
     }
@@ -106,12 +107,19 @@ const store::archive::State& Reader::state(const kv::KeyRange& range) {
 http::Response Reader::answer(const http::Request& request) {
   constexpr std::string_view key_path = "/v1/kv/";
   const std::string path = request.method == "GET" ? request.path : "";
-  return path.starts_with(key_path)
-             ? get(http::percent_decode(path.substr(key_path.size())).value_or(""))
-         : path == "/v1/kv"      ? list(request)
-         : path == "/v1/usage"   ? usage(request)
-         : path == "/v1/history" ? history(request)
-                                 : http::bad_request("an archive has only keys and their history");
+  if (path.starts_with(key_path)) {
+    return get(http::percent_decode(path.substr(key_path.size())).value_or(""));
+  }
+  if (path == "/v1/kv") {
+    return list(request);
+  }
+  if (path == "/v1/usage") {
+    return usage(request);
+  }
+  if (path == "/v1/history") {
+    return history(request);
+  }
+  return http::bad_request("an archive has only keys and their history");
 }
 
 http::Response Reader::get(const std::string& key) {
@@ -196,18 +204,23 @@ Reader::Page Reader::find_changes(const http::Request& request) {
   std::uint64_t seen = 0;  // The changes of `newest` so far.
   std::uint64_t bytes = 0;
   const auto add = [&](const Change& change) {
-    if (std::exchange(newest, change.version.revision) != newest) {
-      seen = skip = 0;
+    if (change.version.revision != newest) {
+      newest = change.version.revision;
+      seen = 0;
+      skip = 0;
     }
     if (page.changes.size() == limit || bytes >= page_bytes_max) {
       page.next = position_json(*page.span, newest, seen);
-    } else if (seen++ >= skip && (change.version.is_delete() || !only_deletes) &&
-               is_in_period(change, *page.span)) {
+      return false;
+    }
+    if (seen >= skip && (change.version.is_delete() || !only_deletes) &&
+        is_in_period(change, *page.span)) {
       page.changes.push_back(change);
-      page.skips.push_back(seen - 1);
+      page.skips.push_back(seen);
       bytes += change.key.size() + (has_values ? change.version.value_bytes : 0);
     }
-    return page.next.empty();
+    ++seen;
+    return true;
   };
   for (; page.span >= oldest_span_; newest = (--page.span)->back().to, seen = skip = 0) {
     const When since = page.span == oldest_span_ ? since_ : When{.time = since_.time};
@@ -260,8 +273,9 @@ std::vector<std::optional<Version>> Reader::find_previous(const Page& page) {
   }
   Revision before;  // Only the version from before the span can be older than the span.
   for (const Change& change : page.changes) {
-    before = page.span->has_state(change.version.revision.prev()) ? change.version.revision.prev()
-                                                                  : before;
+    if (page.span->has_state(change.version.revision.prev())) {
+      before = change.version.revision.prev();
+    }
   }
   store::archive::State older;
   if (before != Revision{}) {
@@ -317,10 +331,12 @@ http::Response Reader::history(const http::Request& request) {
                                version.value_bytes,
                                true);
     if (versions[2 * i] != nullptr) {
-      rest::append_bytes_field(body += ',', "value", values[2 * i]);
+      body += ',';
+      rest::append_bytes_field(body, "value", values[2 * i]);
     }
     if (previous[i]) {
-      rest::append_bytes_field(body += ',', "previous", values[2 * i + 1]);
+      body += ',';
+      rest::append_bytes_field(body, "previous", values[2 * i + 1]);
     }
     if (not_before != WallInstant{}) {
       append_field(body, "not_before", format_rfc3339_us(not_before));

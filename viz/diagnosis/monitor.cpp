@@ -99,7 +99,8 @@ void Monitor::add(MemberReport report, std::int64_t now_us) {
         report.time_us > known->time_us ||
         (report.time_us < known->time_us && report.observed_us > known->observed_us);
     // An event that has waited for a slow disk carries a report that is newer than itself.
-    report.observed_us = known->observed_us = std::max(report.observed_us, known->observed_us);
+    known->observed_us = std::max(report.observed_us, known->observed_us);
+    report.observed_us = known->observed_us;
     if (!is_new) {
       return;
     }

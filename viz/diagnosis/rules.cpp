@@ -62,9 +62,12 @@ std::pair<std::string_view, std::string_view> explain_stage(std::string_view sta
 
 // Returns the cure for a store that is filling its quota.
 std::string quota_advice(const MemberReport& report) {
-  const char* enlarge = report.is_memory_scarcer ? "give the smallest member more memory"
-                        : report.uses_etcd_flags ? "raise `--quota-backend-bytes` on every member"
-                                                 : "raise `-quota-bytes` on every member";
+  const char* enlarge = "raise `-quota-bytes` on every member";
+  if (report.is_memory_scarcer) {
+    enlarge = "give the smallest member more memory";
+  } else if (report.uses_etcd_flags) {
+    enlarge = "raise `--quota-backend-bytes` on every member";
+  }
   const char* disarm = report.alarm == "strict" ? " Then run `etcdctl alarm disarm`." : "";
   if (report.history_bytes > report.live_bytes) {
     return fmt::format(
@@ -414,23 +417,28 @@ class RuleEvaluation {
     }
     const bool expired = left_us <= 0;
     const std::string date = format_rfc3339(std::max<std::int64_t>(expires_us, 0) / 1'000'000);
+    const std::string expiry =
+        expired ? "expired at " + date : "expires in " + duration_text(left_us);
+    const char* subject = "certificate";
+    const char* file = "tls.crt";
+    const char* advice =
+        "Issue a new certificate with `graftd cert renew` or your own CA; the member's log names "
+        "the file. The member reloads it without a restart.";
+    if (is_ca) {
+      subject = "CA certificate";
+      file = "ca.crt";
+      advice =
+          "Rotate the CA with `graftd cert` or the tool that created it. Members reload their "
+          "certificates without a restart.";
+    }
     add({.cause = CauseCode::peer_certificate,
          .severity = expired ? Severity::critical : Severity::warning,
          .members = {report.id},
-         .explanation =
-             fmt::format("The {}certificate of {} {}.",
-                         is_ca ? "CA " : "",
-                         report.id,
-                         expired ? "expired at " + date : "expires in " + duration_text(left_us)),
+         .explanation = fmt::format("The {} of {} {}.", subject, report.id, expiry),
          .consequence = "With an expired certificate, all new TLS connections with peers and "
                         "clients fail. Established connections continue.",
-         .advice = is_ca ? "Rotate the CA with `graftd cert` or the tool that created it. Members "
-                           "reload their certificates "
-                           "without a restart."
-                         : "Issue a new certificate with `graftd cert renew` or your own CA; the "
-                           "member's log names the file. The member reloads "
-                           "it without a restart.",
-         .sample = fmt::format("{} notAfter={}", is_ca ? "ca.crt" : "tls.crt", date)});
+         .advice = advice,
+         .sample = fmt::format("{} notAfter={}", file, date)});
   }
 
   void check_disk_space(const MemberReport& report) {
@@ -509,18 +517,20 @@ class RuleEvaluation {
     if (is_starved(report.id) && worst_us < threshold::stalled_fsync_us) {
       return;  // The time of a write includes the time in which the process could not run.
     }
+    std::string symptom;
+    if (worst_us < health::slow_fsync_us) {
+      symptom = "recent slow fsyncs took a total of " + duration_text(slow_us);
+    } else if (worst_us == report.fsync_pending_us) {
+      symptom = "an fsync has not finished after " + duration_text(worst_us);
+    } else {
+      symptom = "fsync p99 is " + duration_text(worst_us);
+    }
     add({.cause = CauseCode::slow_disk,
          .severity =
              worst_us >= threshold::stalled_fsync_us ? Severity::critical : Severity::warning,
          .members = {report.id},
          .worst_us = worst_us,
-         .explanation =
-             fmt::format("{} has a slow disk: {} {}.",
-                         report.id,
-                         worst_us < health::slow_fsync_us ? "recent slow fsyncs took a total of"
-                         : worst_us == report.fsync_pending_us ? "an fsync has not finished after"
-                                                               : "fsync p99 is",
-                         duration_text(worst_us < health::slow_fsync_us ? slow_us : worst_us)),
+         .explanation = fmt::format("{} has a slow disk: {}.", report.id, symptom),
          .consequence = "Every write waits for an fsync on a majority of the members, so writes "
                         "are slow whenever that majority needs this disk.",
          .advice = "Check the disk with `iostat -x 1` for competing I/O or throttling. Put the "
@@ -817,28 +827,33 @@ class RuleEvaluation {
       if (silence.shut_down && silence.us < threshold::restart_us) {
         continue;
       }
+      std::string explanation =
+          fmt::format("{} is unreachable{}: {} received nothing from it for {}.",
+                      id,
+                      silence.shut_down ? " after a clean shutdown" : "",
+                      list_text(silence.observers),
+                      duration_text(silence.us));
+      std::string sample = fmt::format("silent_us={}", silence.us);
+      if (!silence.error.empty()) {
+        explanation += " Connecting fails: " + silence.error + ".";
+        sample = silence.error;
+      }
+      std::string advice = silence.shut_down
+                               ? "Start the member again, or remove it from the cluster."
+                               : "Check the member's process, its network and the end of its log.";
+      if (silence.error.ends_with("refused")) {
+        advice += " If it exits or cannot start, its log says why.";
+      }
       add({.cause = CauseCode::peer_unreachable,
            .severity = Severity::critical,
            .members = {id},
-           .explanation = fmt::format(
-               "{} is unreachable{}: {} received nothing from it for {}.{}",
-               id,
-               silence.shut_down ? " after a clean shutdown" : "",
-               list_text(silence.observers),
-               duration_text(silence.us),
-               silence.error.empty() ? "" : " Connecting fails: " + silence.error + "."),
+           .explanation = explanation,
            .consequence = "Writes need a quorum, which is a majority of the voters. A member that "
                           "cannot be reached does not count toward it.",
-           .advice = silence.shut_down
-                         ? "Start the member again, or remove it from the cluster."
-                         : "Check the member's process, its network and the end of its log.",
-           .sample =
-               silence.error.empty() ? fmt::format("silent_us={}", silence.us) : silence.error},
+           .advice = advice,
+           .sample = sample},
           silence.us,
-          std::min(silence.us, time_since_heard_us(id)))
-          .advice += silence.error.ends_with("refused")
-                         ? " If it exits or cannot start, its log says why."
-                         : "";
+          std::min(silence.us, time_since_heard_us(id)));
     }
   }
 
@@ -1053,7 +1068,9 @@ class RuleEvaluation {
       if (report->slow_periods >= threshold::slow_periods &&
           !has_finding(id, CauseCode::network_partition, Severity::warning)) {
         members.insert(id);
-        worst = worst == nullptr || report->slow_mean_us > worst->slow_mean_us ? report : worst;
+        if (worst == nullptr || report->slow_mean_us > worst->slow_mean_us) {
+          worst = report;
+        }
       }
     }
     if (worst == nullptr) {
@@ -1087,17 +1104,18 @@ class RuleEvaluation {
         highest([](const MemberReport& other) { return other.lease_grants; });
     const bool has_source =
         report.lease_growth > 0 && 10 * source.lease_grants >= report.lease_growth;
+    std::string explanation = fmt::format("Leases pile up: there are {}, of which {} have no keys.",
+                                          report.leases,
+                                          report.empty_leases);
+    if (has_source) {
+      explanation += fmt::format(" {} was granted {} through {} in the last minute.",
+                                 client_text(source.names.lease_client),
+                                 source.lease_grants,
+                                 source.id);
+    }
     add({.cause = CauseCode::lease_pileup,
          .members = has_source ? std::vector{source.id} : current_members(),
-         .explanation = fmt::format(
-             "Leases pile up: there are {}, of which {} have no keys.{}",
-             report.leases,
-             report.empty_leases,
-             has_source ? fmt::format(" {} was granted {} through {} in the last minute.",
-                                      client_text(source.names.lease_client),
-                                      source.lease_grants,
-                                      source.id)
-                        : ""),
+         .explanation = explanation,
          .consequence = "Each lease takes memory on every member, and counts toward the quota "
                         "until it expires.",
          .advice = "Make the client reuse or revoke its leases, or give them a shorter TTL. "
@@ -1142,26 +1160,33 @@ class RuleEvaluation {
       return;
     }
     const std::string& member = report.quota_member.empty() ? report.id : report.quota_member;
-    Finding& finding = add(
-        {.cause = CauseCode::quota_exceeded,
-         .severity = has_alarm ? Severity::critical : Severity::warning,
-         .members = {member},
-         .explanation = fmt::format(
-             "The cluster's storage quota, set by {}, is {}: {} of {} is in use, mostly by {}.",
-             member,
-             has_alarm ? "full" : "nearly full",
-             size_text(used_bytes),
-             size_text(report.quota_bytes),
-             report.history_bytes > report.live_bytes ? "history" : "live data"),
-         .consequence = has_alarm ? "The NOSPACE alarm makes all members reject writes that add "
-                                    "data. Reads and deletes still work."
-                                  : "At the quota, all members will reject writes that add data.",
-         .advice = quota_advice(report),
-         .sample = fmt::format("live_bytes={} history_bytes={} quota_bytes={}",
-                               report.live_bytes,
-                               report.history_bytes,
-                               report.quota_bytes)},
-        percent);
+    const char* fullness = "nearly full";
+    const char* consequence = "At the quota, all members will reject writes that add data.";
+    if (has_alarm) {
+      fullness = "full";
+      consequence =
+          "The NOSPACE alarm makes all members reject writes that add data. Reads and deletes "
+          "still work.";
+    }
+    const char* largest_part = report.history_bytes > report.live_bytes ? "history" : "live data";
+    Finding& finding =
+        add({.cause = CauseCode::quota_exceeded,
+             .severity = has_alarm ? Severity::critical : Severity::warning,
+             .members = {member},
+             .explanation = fmt::format(
+                 "The cluster's storage quota, set by {}, is {}: {} of {} is in use, mostly by {}.",
+                 member,
+                 fullness,
+                 size_text(used_bytes),
+                 size_text(report.quota_bytes),
+                 largest_part),
+             .consequence = consequence,
+             .advice = quota_advice(report),
+             .sample = fmt::format("live_bytes={} history_bytes={} quota_bytes={}",
+                                   report.live_bytes,
+                                   report.history_bytes,
+                                   report.quota_bytes)},
+            percent);
     if (!report.names.largest_prefix.empty()) {
       finding.explanation += fmt::format(" The largest prefix is {}, with {}% of that.",
                                          report.names.largest_prefix,
@@ -1278,14 +1303,16 @@ class RuleEvaluation {
   void check_unstarted(const MemberReport& report) {
     for (const health::UnstartedPeer& peer : report.unstarted) {
       if (peer.waiting_us >= threshold::grace_us) {
+        const char* role = peer.is_learner ? "learner" : "voter";
+        const std::string location = peer.peer_url.empty() ? "" : " at " + peer.peer_url;
         add({.cause = CauseCode::member_unstarted,
              .severity = peer.is_learner ? Severity::warning : Severity::critical,
              .members = {peer.id},
              .explanation =
                  fmt::format("The {} {}{} was added, but has never started or cannot join.",
-                             peer.is_learner ? "learner" : "voter",
+                             role,
                              peer.id,
-                             peer.peer_url.empty() ? "" : " at " + peer.peer_url),
+                             location),
              .consequence =
                  "The cluster has fewer members than intended, and may refuse to add another.",
              .advice = "Start it with that peer address, and read its log. `etcdctl member list` "
@@ -1341,34 +1368,39 @@ class RuleEvaluation {
     const std::string what =
         report.names.incident.empty() ? "its log has the details" : report.names.incident;
     const bool is_degraded = report.condition == "degraded";
-    const bool is_repaired = report.repaired_age_us.has_value();
-    const char* service = report.condition.empty() ? "It serves all requests"
-                          : is_degraded            ? "Requests that need the damaged values fail"
-                                                   : "It still votes, but serves no clients";
-    add({.cause = is_repaired ? CauseCode::data_repaired : CauseCode::data_corrupt,
-         .severity = report.condition.empty() ? Severity::warning : Severity::critical,
-         .members = {report.id},
-         .explanation = is_repaired ? fmt::format("{} was repaired {} ago (repair number {}): {}.",
-                                                  report.id,
-                                                  duration_text(*report.repaired_age_us),
-                                                  report.repairs,
-                                                  what)
-                                    : fmt::format("{} {}: {}.",
-                                                  report.id,
-                                                  report.condition == "excluded"
-                                                      ? "stays out after repeated repairs"
-                                                      : "needs a repair",
-                                                  what),
-         .consequence = fmt::format("{}; {}.", service, report.exposure),
-         .advice = is_repaired ? "Check this machine's disk and memory. If they are sound, report "
-                                 "a bug with the member's log."
-                   : is_degraded ? fmt::format("To end this, {}.", damaged_values_advice)
-                   : report.condition == "excluded"
-                       ? fmt::format("To end this, {}.", exclusion_advice)
-                       : "The repair is automatic. If it does not finish, check that all voters "
-                         "run and that the disk has room."},
-        0,
-        *report.incident_age_us);
+    const char* service = "It still votes, but serves no clients";
+    if (report.condition.empty()) {
+      service = "It serves all requests";
+    } else if (is_degraded) {
+      service = "Requests that need the damaged values fail";
+    }
+    Finding finding{.cause = CauseCode::data_corrupt,
+                    .severity = report.condition.empty() ? Severity::warning : Severity::critical,
+                    .members = {report.id},
+                    .explanation = fmt::format("{} needs a repair: {}.", report.id, what),
+                    .consequence = fmt::format("{}; {}.", service, report.exposure)};
+    if (report.repaired_age_us) {
+      finding.cause = CauseCode::data_repaired;
+      finding.explanation = fmt::format("{} was repaired {} ago (repair number {}): {}.",
+                                        report.id,
+                                        duration_text(*report.repaired_age_us),
+                                        report.repairs,
+                                        what);
+      finding.advice =
+          "Check this machine's disk and memory. If they are sound, report a bug with the member's "
+          "log.";
+    } else if (is_degraded) {
+      finding.advice = fmt::format("To end this, {}.", damaged_values_advice);
+    } else if (report.condition == "excluded") {
+      finding.explanation =
+          fmt::format("{} stays out after repeated repairs: {}.", report.id, what);
+      finding.advice = fmt::format("To end this, {}.", exclusion_advice);
+    } else {
+      finding.advice =
+          "The repair is automatic. If it does not finish, check that all voters run and that the "
+          "disk has room.";
+    }
+    add(std::move(finding), 0, *report.incident_age_us);
   }
 
   void check_dispute(const MemberReport& report) {

@@ -28,8 +28,10 @@ bool is_lost(const health::PeerMetrics& peer, const MemberReport& by) {
 
 // Returns a sentence such as "a and b are down."
 std::string state_sentence(const NameSet& names, Standing standing) {
-  const bool has = standing == Standing::leaderless || standing == Standing::unstarted;
-  const char* verb = names.size() > 1 ? (has ? "have" : "are") : (has ? "has" : "is");
+  const char* verb = names.size() > 1 ? "are" : "is";
+  if (standing == Standing::leaderless || standing == Standing::unstarted) {
+    verb = names.size() > 1 ? "have" : "has";
+  }
   return fmt::format("{} {} {}.", list_text(names), verb, describe(standing));
 }
 
@@ -73,7 +75,9 @@ class Testimony {
                         report->observed_us);
     };
     for (const auto& [id, report] : current_) {
-      witness_ = witness_ == nullptr || rank(report) > rank(witness_) ? report : witness_;
+      if (witness_ == nullptr || rank(report) > rank(witness_)) {
+        witness_ = report;
+      }
     }
   }
 
@@ -86,8 +90,12 @@ class Testimony {
     std::size_t not_ruled_out = 0;
     for (const std::string& id : voting) {
       const health::PeerMetrics* peer = witness_->find_peer(id);
-      in_contact += peer == nullptr || !is_lost(*peer, *witness_) ? 1U : 0U;
-      not_ruled_out += denies_leader(id) ? 0U : 1U;
+      if (peer == nullptr || !is_lost(*peer, *witness_)) {
+        ++in_contact;
+      }
+      if (!denies_leader(id)) {
+        ++not_ruled_out;
+      }
     }
     if (!voting.empty() && 2 * not_ruled_out <= voting.size()) {
       verdict.writes = Writes::unavailable;
@@ -95,9 +103,13 @@ class Testimony {
       const bool rejects =
           !witness_->alarm.empty() || witness_->has_corrupt_alarm || witness_->disk_full;
       verdict.leader = witness_->id;
-      verdict.writes = witness_->stalled_us >= threshold::stalled_us ? Writes::unavailable
-                       : rejects                                     ? Writes::rejected
-                                                                     : Writes::available;
+      if (witness_->stalled_us >= threshold::stalled_us) {
+        verdict.writes = Writes::unavailable;
+      } else if (rejects) {
+        verdict.writes = Writes::rejected;
+      } else {
+        verdict.writes = Writes::available;
+      }
     }
     for (const health::UnstartedPeer& peer : witness_->unstarted) {
       verdict.members[peer.id] = Standing::unstarted;
@@ -200,10 +212,13 @@ class Testimony {
     if (witness_leads && (is_out_of_contact || (report->leader == id && report != witness_))) {
       return Standing::unreachable;
     }
-    return report->leader.empty()                        ? Standing::leaderless
-           : report->stalled_us >= threshold::stalled_us ? Standing::stalled
-           : report->is_recovering                       ? Standing::recovering
-                                                         : Standing::serving;
+    if (report->leader.empty()) {
+      return Standing::leaderless;
+    }
+    if (report->stalled_us >= threshold::stalled_us) {
+      return Standing::stalled;
+    }
+    return report->is_recovering ? Standing::recovering : Standing::serving;
   }
 
   std::map<std::string, const MemberReport*> current_;  // By ID, without the members that are down.

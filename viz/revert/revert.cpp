@@ -35,7 +35,8 @@ void scan(etcdclient::Client& client,
     if (revision == Revision{}) {
       revision = {static_cast<std::uint64_t>(page.header().revision())};
     }
-    for (int begin = 0, end = 0; begin < page.kvs_size(); begin = end = std::max(end, begin + 1)) {
+    for (int begin = 0; begin < page.kvs_size();) {
+      int end = begin;
       while (end < std::min(page.kvs_size(), begin + values_per_page) &&
              selects(page.kvs(end).key())) {
         ++end;
@@ -50,6 +51,7 @@ void scan(etcdclient::Client& client,
           return;
         }
       }
+      begin = std::max(end, begin + 1);
     }
     has_more = page.more() && page.kvs_size() > 0;
     names.set_key(has_more ? page.kvs().rbegin()->key() + zero : "");

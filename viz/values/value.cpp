@@ -21,7 +21,8 @@ Lines indent_json(std::string_view json) {
   Lines lines(1);
   std::size_t depth = 0;
   const auto break_line = [&] { lines.emplace_back(2 * std::min(depth, depth_max), ' '); };
-  for (std::size_t i = 0; (i = json.find_first_not_of(blanks, i)) < json.size(); ++i) {
+  for (std::size_t i = json.find_first_not_of(blanks); i < json.size();
+       i = json.find_first_not_of(blanks, i + 1)) {
     const char c = json[i];
     const std::size_t next = json.find_first_not_of(blanks, i + 1);
     if (c == '"') {
@@ -31,7 +32,8 @@ Lines indent_json(std::string_view json) {
       }
       lines.back() += json.substr(begin, i + 1 - begin);
     } else if ((c == '{' || c == '[') && (json[next] == '}' || json[next] == ']')) {
-      lines.back() += {c, json[i = next]};
+      lines.back() += {c, json[next]};
+      i = next;
     } else if (c == '}' || c == ']') {
       --depth;
       break_line();
@@ -45,6 +47,16 @@ Lines indent_json(std::string_view json) {
     }
   }
   return lines;
+}
+
+std::string unstructured_title(std::string_view value) {
+  if (!encryption_prefix(value).empty()) {
+    return "Encrypted by Kubernetes";
+  }
+  if (!is_plain_text(value)) {
+    return "Binary";
+  }
+  return value.empty() ? "Empty" : "Text";
 }
 
 Description describe_one(std::string_view key, std::string_view value) {
@@ -62,20 +74,16 @@ Description describe_one(std::string_view key, std::string_view value) {
     result.title = "JSON";
     result.lines = indent_json(value);
   } else {
-    result.title = !encryption_prefix(value).empty() ? "Encrypted by Kubernetes"
-                   : !is_plain_text(value)           ? "Binary"
-                   : value.empty()                   ? "Empty"
-                                                     : "Text";
+    result.title = unstructured_title(value);
     result.lines = value.empty() ? Lines() : to_lines(value);
   }
   if (object) {
-    result.title = fmt::format("{} {}{}{} ({}){}",
-                               object->kind,
-                               object->name_space,
-                               object->name_space.empty() ? "" : "/",
-                               object->name,
-                               object->api_version,
-                               object->is_being_deleted ? ", being deleted" : "");
+    const std::string name =
+        object->name_space.empty() ? object->name : object->name_space + "/" + object->name;
+    result.title = fmt::format("{} {} ({})", object->kind, name, object->api_version);
+    if (object->is_being_deleted) {
+      result.title += ", being deleted";
+    }
   }
   return result;
 }
@@ -116,7 +124,9 @@ Lines keep_changes_and_context(const Lines& merged) {
       for (std::size_t j = i - std::min(i, context); j <= i + context && j < merged.size(); ++j) {
         is_kept[j] = true;
       }
-      parent_indent = indent == std::string::npos ? parent_indent : indent;
+      if (indent != std::string::npos) {
+        parent_indent = indent;
+      }
     } else if (indent < parent_indent) {
       is_kept[i] = true;
       parent_indent = indent;
