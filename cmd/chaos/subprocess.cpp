@@ -1,6 +1,7 @@
 #include "cmd/chaos/subprocess.hpp"
 
 #include "cmd/cli/environment.hpp"
+#include "cmd/cli/subprocess.hpp"
 #include "cmd/cli/system_info.hpp"
 
 #include <algorithm>
@@ -106,17 +107,6 @@ std::vector<std::string> child_environment() {
   return entries;
 }
 
-// Returns a null-terminated array of pointers into `strings`, which must outlive the result.
-std::vector<char*> to_c_strings(std::vector<std::string>& strings) {
-  std::vector<char*> pointers;
-  pointers.reserve(strings.size() + 1);
-  for (std::string& text : strings) {
-    pointers.push_back(text.data());
-  }
-  pointers.push_back(nullptr);
-  return pointers;
-}
-
 // Appends the result of one read() to `output`, discarding bytes beyond `bytes_max`. Returns false
 // at the end of the stream or on an error.
 bool read_some(int fd, std::string& output, std::size_t bytes_max) {
@@ -170,8 +160,8 @@ CommandResult run_subprocess(const Command& command, const RunLimits& limits) {
   const int input = cli::make_memfd(command.input);
   std::vector<std::string> args = command.argv;
   std::vector<std::string> env_vars = child_environment();
-  const std::vector<char*> argv = to_c_strings(args);
-  std::vector<char*> environment = to_c_strings(env_vars);
+  const std::vector<char*> argv = cli::to_c_strings(args);
+  std::vector<char*> environment = cli::to_c_strings(env_vars);
 
   const pid_t pid = ::fork();
   if (pid == 0) {

@@ -21,17 +21,6 @@ namespace {
 
 std::string errno_message(int error) { return std::generic_category().message(error); }
 
-// Returns a null-terminated array of pointers into `strings`, which must outlive the result.
-std::vector<char*> to_c_strings(std::vector<std::string>& strings) {
-  std::vector<char*> pointers;
-  pointers.reserve(strings.size() + 1);
-  for (std::string& text : strings) {
-    pointers.push_back(text.data());
-  }
-  pointers.push_back(nullptr);
-  return pointers;
-}
-
 std::vector<std::string> child_environment(const SpawnOptions& options) {
   std::vector<std::string> entries;
   for (char** entry = environ; *entry != nullptr; ++entry) {
@@ -94,6 +83,16 @@ pid_t report_spawn_failure(const SpawnOptions& options, int error) {
 }
 
 }  // namespace
+
+std::vector<char*> to_c_strings(std::vector<std::string>& strings) {
+  std::vector<char*> pointers;
+  pointers.reserve(strings.size() + 1);
+  for (std::string& text : strings) {
+    pointers.push_back(text.data());
+  }
+  pointers.push_back(nullptr);
+  return pointers;
+}
 
 pid_t spawn_program(const SpawnOptions& options) {
   std::vector<std::string> argv = options.argv;

@@ -41,6 +41,9 @@ struct SpawnOptions {
   std::function<void(pid_t child)> before_exec{};
 };
 
+// Returns a null-terminated array of pointers into `strings`, which must outlive the result.
+std::vector<char*> to_c_strings(std::vector<std::string>& strings);
+
 // Starts a child process, searching the child's PATH for the program, and returns its PID; the
 // caller must reap the child. If the program cannot be started, prints the reason to standard error
 // and returns -1.
