@@ -97,30 +97,34 @@ std::optional<KubernetesObject> decode_json(std::string_view value) {
 
 class LineWriter {
  public:
-  // `type` is empty for an unknown message. Kubernetes writes a zero for most numbers that are not
+  // `message` is empty if it is unknown. Kubernetes writes a zero for most numbers that are not
   // set, so those without a name are left out where others have one.
-  void add_message(const std::vector<Field>& fields, std::string_view type, std::size_t depth) {
+  void add_message(const std::vector<Field>& fields, std::string_view message, std::size_t depth) {
     int open_map = 0;
     for (const Field& field : fields) {
       const FieldSchema schema = depth == 0 && field.number == 1
-                                     ? FieldSchema{"metadata", "ObjectMeta"}
-                                     : find_field(type, field.number);
+                                     ? FieldSchema{"metadata", FieldType::message, "ObjectMeta"}
+                                     : find_field(message, field.number);
       const std::string name =
           schema.name.empty() ? std::to_string(field.number) : std::string(schema.name);
-      if (field.integer && schema.type == "bool") {
+      const bool is_map =
+          schema.type == FieldType::string_map || schema.type == FieldType::quantity_map;
+      if (field.integer && schema.type == FieldType::boolean) {
         add_text(name, *field.integer != 0 ? "true" : "false", depth);
-      } else if (field.integer && (*field.integer != 0 || !schema.name.empty() || type.empty())) {
+      } else if (field.integer &&
+                 (*field.integer != 0 || !schema.name.empty() || message.empty())) {
         add_text(name, std::to_string(*field.integer), depth);
-      } else if (schema.type.ends_with("Map") && !field.bytes.empty()) {
-        if (std::exchange(open_map, field.number) != field.number) {
+      } else if (is_map && !field.bytes.empty()) {
+        if (open_map != field.number) {
+          open_map = field.number;
           add_line(name + ":", depth);
         }
         const std::string_view entry = field_of(field.bytes, 2).bytes;
         add_text(field_of(field.bytes, 1).bytes,
-                 schema.type == "Map" ? entry : field_of(entry, 1).bytes,
+                 schema.type == FieldType::string_map ? entry : field_of(entry, 1).bytes,
                  depth + 1);
       } else if (!field.bytes.empty() && name != "managedFields") {
-        add_bytes(name, field.bytes, schema.type, depth);
+        add_bytes(name, field.bytes, schema, depth);
       }
     }
   }
@@ -130,22 +134,23 @@ class LineWriter {
  private:
   void add_bytes(const std::string& name,
                  std::string_view bytes,
-                 std::string_view type,
+                 const FieldSchema& schema,
                  std::size_t depth) {
     constexpr std::size_t depth_max = 16;
     constexpr std::int64_t year_10000_s = 253'402'300'800;
-    if (type == "Time") {
+    if (schema.type == FieldType::time) {
       const std::int64_t seconds = field_of(bytes, 1).integer.value_or(0);
       return add_text(
           name, format_rfc3339(std::clamp<std::int64_t>(seconds, 0, year_10000_s)), depth);
     }
-    if (type == "IntOrString") {
+    if (schema.type == FieldType::int_or_string) {
       const std::string number = std::to_string(field_of(bytes, 2).integer.value_or(0));
       return add_text(
           name, field_of(bytes, 1).integer == 1 ? field_of(bytes, 3).bytes : number, depth);
     }
     // A message usually begins with a line feed, which is the tag of a string in field 1.
-    const bool may_be_message = !type.empty() || bytes.starts_with('\n') || !is_plain_text(bytes);
+    const bool may_be_message =
+        schema.type != FieldType::unknown || bytes.starts_with('\n') || !is_plain_text(bytes);
     const std::vector<Field> fields =
         may_be_message && depth < depth_max ? parse_fields(bytes) : std::vector<Field>();
     if (fields.empty()) {
@@ -153,7 +158,7 @@ class LineWriter {
     }
     add_line(name + ":", depth);
     const std::size_t line_count = lines.size();
-    add_message(fields, type, depth + 1);
+    add_message(fields, schema.message, depth + 1);
     if (lines.size() == line_count) {
       lines.pop_back();
     }
@@ -208,10 +213,17 @@ std::optional<std::vector<std::string>> object_lines(std::string_view value) {
 }
 
 std::string_view encryption_prefix(std::string_view value) {
+  if (!value.starts_with("k8s:enc:")) {
+    return {};
+  }
   constexpr int colons = 5;
   std::size_t size = 0;
-  for (int i = 0; i < colons && value.starts_with("k8s:enc:"); ++i) {
-    size = std::max(size, value.find(':', size) + 1);  // Without a further colon, the sum is 0.
+  for (int i = 0; i < colons; ++i) {
+    const std::size_t colon = value.find(':', size);
+    if (colon == std::string_view::npos) {
+      break;
+    }
+    size = colon + 1;
   }
   return value.substr(0, size);
 }

@@ -2,7 +2,6 @@
 
 #include <fmt/core.h>
 
-#include <algorithm>
 #include <array>
 #include <map>
 #include <utility>
@@ -123,6 +122,31 @@ constexpr auto rows = std::to_array<std::pair<std::string_view, std::string_view
     {"RoleRef", " 1=apiGroup 2=kind 3=name"},
 });
 
+// Any other type in `rows` is the name of a message.
+constexpr auto built_in_types = std::to_array<std::pair<std::string_view, FieldType>>({
+    {"bool", FieldType::boolean},
+    {"Time", FieldType::time},
+    {"IntOrString", FieldType::int_or_string},
+    {"Map", FieldType::string_map},
+    {"QuantityMap", FieldType::quantity_map},
+});
+
+// Parses "name" or "name:Type".
+FieldSchema parse_field_schema(std::string_view text) {
+  const std::size_t colon = text.find(':');
+  if (colon == std::string_view::npos) {
+    return {text};
+  }
+  const std::string_view name = text.substr(0, colon);
+  const std::string_view type_name = text.substr(colon + 1);
+  for (const auto& [built_in_name, type] : built_in_types) {
+    if (type_name == built_in_name) {
+      return {name, type};
+    }
+  }
+  return {name, FieldType::message, type_name};
+}
+
 }  // namespace
 
 FieldSchema find_field(std::string_view message, int number) {
@@ -134,10 +158,8 @@ FieldSchema find_field(std::string_view message, int number) {
   if (position == std::string_view::npos) {
     return {};
   }
-  std::string_view field = row->second.substr(position + label.size());
-  field = field.substr(0, field.find(' '));
-  const std::string_view name = field.substr(0, field.find(':'));
-  return {name, field.substr(std::min(field.size(), name.size() + 1))};
+  const std::string_view rest = row->second.substr(position + label.size());
+  return parse_field_schema(rest.substr(0, rest.find(' ')));
 }
 
 }  // namespace graftd::viz::values
