@@ -8,17 +8,14 @@
 #include <algorithm>
 #include <fnmatch.h>
 #include <set>
+#include <tuple>
 #include <utility>
 
 namespace graftd::viz::revert {
 namespace {
 
-// The stages, except that an object is one stage after its last owner. The owners of an encrypted
-// object are unknown, so it comes after all others.
-constexpr std::size_t container_stage = 0;
-constexpr std::size_t ordinary_stage = 1;
-constexpr std::size_t encrypted_stage = 32;
-constexpr std::size_t deletion_stage = 64;
+// The limit of Step::depth, which ends a cycle of owners.
+constexpr std::size_t owner_depth_max = 30;
 
 // The past value of each step, if it is a Kubernetes object.
 using Objects = std::vector<std::optional<values::KubernetesObject>>;
@@ -27,14 +24,21 @@ bool contains(std::string_view key, std::string_view part) {
   return key.find(part) != std::string_view::npos;
 }
 
+// Returns the position after the first slash from `start` on, or 0 if there is no such slash.
+std::size_t after_slash(std::string_view key, std::size_t start) {
+  const std::size_t slash = key.find('/', start);
+  return slash == std::string_view::npos ? 0 : slash + 1;
+}
+
 // Returns "/registry/secrets/" or "/registry/example.com/widgets/" for a key of such a resource.
 std::string resource_prefix(const std::string& key) {
   if (const std::size_t position = key.find("/secrets/"); position != std::string::npos) {
     return key.substr(0, position) + "/secrets/";
   }
-  const std::size_t root = key.find('/', 1) + 1;
-  const std::size_t end = key.find('/', root) + 1;
-  return key.substr(0, contains(key.substr(root, end - root), ".") ? key.find('/', end) + 1 : end);
+  const std::size_t root = after_slash(key, 1);
+  const std::size_t end = after_slash(key, root);
+  const bool is_api_group = contains(key.substr(root, end - root), ".");
+  return key.substr(0, is_api_group ? after_slash(key, end) : end);
 }
 
 // The API server fails every list of a resource while it cannot decrypt one of its values. Key
@@ -50,9 +54,11 @@ class RetiredKeys {
     }
     const auto [verdict, is_new] = verdicts_.try_emplace({resource_prefix(key), wanted});
     if (is_new) {
-      bool& is_retired = verdict->second = !wanted.empty();
+      bool& is_retired = verdict->second;
+      is_retired = !wanted.empty();
       questions_.for_each_value(resource_prefix(key), [&](std::string_view live) {
-        return is_retired = values::encryption_prefix(live) != wanted;
+        is_retired = values::encryption_prefix(live) != wanted;
+        return is_retired;
       });
     }
     return verdict->second;
@@ -74,7 +80,8 @@ const std::string& namespace_of(const values::KubernetesObject& object) {
 // Returns the namespace in a key such as "/registry/pods/NAMESPACE/web".
 std::string_view parent_segment(std::string_view key) {
   key = key.substr(0, key.rfind('/'));
-  return key.substr(key.rfind('/') + 1);
+  const std::size_t slash = key.rfind('/');
+  return slash == std::string_view::npos ? key : key.substr(slash + 1);
 }
 
 // Skips the objects that Kubernetes would delete again, or could not read.
@@ -114,6 +121,24 @@ void skip_hazards(Plan& plan,
   }
 }
 
+bool is_written_before(const Step& a, const Step& b) {
+  return std::tie(a.stage, a.depth) < std::tie(b.stage, b.depth);
+}
+
+// Returns true if `step` had to be moved to come after `owner`.
+bool move_after(Step& step, const Step& owner) {
+  if (is_written_before(owner, step) || owner.depth == owner_depth_max) {
+    return false;
+  }
+  if (owner.stage == Stage::containers) {
+    step.stage = Stage::ordinary;
+  } else {
+    step.stage = owner.stage;
+    step.depth = owner.depth + 1;
+  }
+  return true;
+}
+
 // Kubernetes' garbage collector deletes an object whose owner is missing.
 void place_after_owners(std::vector<Step>& steps, const Objects& objects) {
   std::map<std::string_view, const Step*> by_uid;
@@ -122,36 +147,56 @@ void place_after_owners(std::vector<Step>& steps, const Objects& objects) {
       by_uid[objects[i]->uid] = &steps[i];
     }
   }
-  for (bool has_moved = true; std::exchange(has_moved, false);) {
+  bool has_moved = true;
+  while (has_moved) {
+    has_moved = false;
     for (std::size_t i = 0; i < steps.size(); ++i) {
-      for (std::size_t j = 0; objects[i] && j < objects[i]->owner_uids.size(); ++j) {
-        const auto owner = by_uid.find(objects[i]->owner_uids[j]);
-        if (owner != by_uid.end() && steps[i].stage <= owner->second->stage &&
-            owner->second->stage + 1 < encrypted_stage) {  // The limit ends a cycle.
-          steps[i].stage = owner->second->stage + 1;
-          has_moved = true;
+      if (!objects[i]) {
+        continue;
+      }
+      for (const std::string& uid : objects[i]->owner_uids) {
+        if (const auto owner = by_uid.find(uid); owner != by_uid.end()) {
+          has_moved |= move_after(steps[i], *owner->second);
         }
       }
     }
   }
 }
 
-std::size_t first_stage(const Step& step, const std::optional<values::KubernetesObject>& object) {
+Stage first_stage(const Step& step, const std::optional<values::KubernetesObject>& object) {
   // Controllers create these two as soon as they see a namespace.
   if (step.key.ends_with("/kube-root-ca.crt") ||
       (contains(step.key, "/serviceaccounts/") && step.key.ends_with("/default"))) {
-    return container_stage;
+    return Stage::containers;
   }
   if (values::encryption_prefix(step.past->value).empty()) {
     return object && (object->kind == "Namespace" || object->kind == "CustomResourceDefinition")
-               ? container_stage
-               : ordinary_stage;
+               ? Stage::containers
+               : Stage::ordinary;
   }
   const std::string resource = resource_prefix(step.key);
-  return resource.ends_with("/namespaces/")                                    ? container_stage
-         : resource.ends_with("/pods/")                                        ? encrypted_stage + 2
-         : resource.ends_with("/replicasets/") || resource.ends_with("/jobs/") ? encrypted_stage + 1
-                                                                               : encrypted_stage;
+  if (resource.ends_with("/namespaces/")) {
+    return Stage::containers;
+  }
+  if (resource.ends_with("/replicasets/") || resource.ends_with("/jobs/")) {
+    return Stage::encrypted_pod_owners;
+  }
+  return resource.ends_with("/pods/") ? Stage::encrypted_pods : Stage::encrypted;
+}
+
+std::string unmatched_message(const Scope& scope, const std::string& operand) {
+  if (!scope.name_space.empty()) {
+    return fmt::format("no key below \"{}\" belongs to the namespace \"{}\", then or now",
+                       operand,
+                       escape_controls(scope.name_space));
+  }
+  const char* advice = "correct it, or leave it out if an earlier revert has deleted its keys";
+  if (scope.match == Scope::Match::glob) {
+    advice = "a pattern must match a whole key";
+  } else if (contains(operand, "*")) {
+    advice = "for a pattern, add -glob";
+  }
+  return fmt::format("\"{}\" matches no key, then or now; {}", operand, advice);
 }
 
 }  // namespace
@@ -178,14 +223,28 @@ bool Scope::covers(const std::string& operand, std::string_view key) const {
       parent_segment(key) != name_space) {
     return false;
   }
-  return match == Match::prefix  ? key.starts_with(operand)
-         : match == Match::exact ? key == operand
-                                 : key.find('\0') == std::string_view::npos &&
-                                       fnmatch(operand.c_str(), std::string(key).c_str(), 0) == 0;
+  if (match == Match::prefix) {
+    return key.starts_with(operand);
+  }
+  if (match == Match::exact) {
+    return key == operand;
+  }
+  return key.find('\0') == std::string_view::npos &&
+         fnmatch(operand.c_str(), std::string(key).c_str(), 0) == 0;
 }
 
 bool Scope::covers(std::string_view key) const {
   return std::ranges::any_of(operands, [&](const std::string& one) { return covers(one, key); });
+}
+
+std::string_view Step::action() const {
+  if (!skipped.empty()) {
+    return "skip";
+  }
+  if (!past) {
+    return "delete";
+  }
+  return mod_revision == 0 ? "restore" : "change";
 }
 
 std::string Plan::summary() const {
@@ -228,7 +287,7 @@ void Planner::add_present(const std::string& key, const Stored& stored) {
   step.skipped = stored.lease != 0 && !scope_.with_leased ? "it has a lease" : "";
   // Deleting an object first could make its controller create it again.
   const std::optional<values::KubernetesObject> object = values::decode_object(stored.value);
-  step.stage = object ? deletion_stage : ordinary_stage;
+  step.stage = object ? Stage::object_deletions : Stage::ordinary;
   if (scope_.only_deleted ||
       (step.past && step.past->value == stored.value && step.past->lease == stored.lease)) {
     steps_.erase(key);
@@ -240,35 +299,32 @@ void Planner::add_present(const std::string& key, const Stored& stored) {
 
 Plan Planner::finish(const Questions& questions) {
   if (!unmatched_.empty()) {
-    const std::string operand = escape_controls(unmatched_.front());
-    throw PlanError(
-        !scope_.name_space.empty()
-            ? fmt::format("no key below \"{}\" belongs to the namespace \"{}\", then or now",
-                          operand,
-                          escape_controls(scope_.name_space))
-            : fmt::format(
-                  "\"{}\" matches no key, then or now{}",
-                  operand,
-                  scope_.match == Scope::Match::glob ? "; a pattern must match a whole key"
-                  : contains(operand, "*")
-                      ? "; for a pattern, add -glob"
-                      : "; correct it, or leave it out if an earlier revert has deleted its keys"));
+    throw PlanError(unmatched_message(scope_, escape_controls(unmatched_.front())));
   }
   Plan plan;
   Objects objects;
   std::map<std::uint64_t, bool> is_gone = {{0, false}};
-  for (auto& [key, planned] : std::exchange(steps_, {})) {
+  const auto is_lease_gone = [&](std::uint64_t lease) {
+    if (!is_gone.contains(lease)) {
+      is_gone[lease] = questions.is_lease_gone(lease);
+    }
+    return is_gone[lease];
+  };
+  for (auto& [key, planned] : steps_) {
     Step& step = plan.steps.emplace_back(std::move(planned));
     step.key = key;
     objects.push_back(step.past ? values::decode_object(step.past->value) : std::nullopt);
-    step.stage = step.past ? first_stage(step, objects.back()) : step.stage;
+    if (step.past) {
+      step.stage = first_stage(step, objects.back());
+    }
     const std::uint64_t lease = step.past ? step.past->lease : 0;
-    if (!step.skipped.empty() || (lease != 0 && !scope_.with_leased)) {
-      step.skipped = step.skipped.empty() ? "it had a lease" : step.skipped;
+    if (step.skipped.empty() && lease != 0 && !scope_.with_leased) {
+      step.skipped = "it had a lease";
+    }
+    if (!step.skipped.empty()) {
       plan.notes.insert(
           "-leased also reverts keys with a lease, which can give a lock two holders.");
-    } else if (is_gone.contains(lease) ? is_gone[lease]
-                                       : (is_gone[lease] = questions.is_lease_gone(lease))) {
+    } else if (is_lease_gone(lease)) {
       step.skipped = "its lease is gone";
     } else if (objects.back() && !objects.back()->owner_uids.empty() && step.mod_revision == 0) {
       plan.notes.insert(
@@ -276,11 +332,12 @@ Plan Planner::finish(const Questions& questions) {
           "create surplus Pods meanwhile. If you can, stop kube-controller-manager first.");
     }
   }
+  steps_.clear();
   if (!scope_.is_forced) {
     skip_hazards(plan, objects, questions, terminating_);
   }
   place_after_owners(plan.steps, objects);
-  std::ranges::stable_sort(plan.steps, {}, &Step::stage);
+  std::ranges::stable_sort(plan.steps, is_written_before);
   return plan;
 }
 

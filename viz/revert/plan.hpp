@@ -48,17 +48,29 @@ struct Stored {
   std::uint64_t mod_revision = 0;
 };
 
+// The order in which a revert writes. The owners of an encrypted object are unknown, so its
+// resource decides its stage.
+enum class Stage : std::uint8_t {
+  containers,  // Namespaces, their default objects, and definitions of custom resources.
+  ordinary,
+  encrypted,
+  encrypted_pod_owners,  // ReplicaSets and Jobs, which usually have owners themselves.
+  encrypted_pods,
+  object_deletions,
+};
+
 // One key that differs between the past and the present.
 struct Step {
   std::string key{};
   std::optional<Stored> past{};    // nullopt if the key did not exist.
   std::uint64_t mod_revision = 0;  // In the preview; 0 if the key did not exist.
   std::string skipped{};           // Why the key is not written; empty if it is.
-  std::size_t stage = 0;           // It is not written before a step with a lower stage.
+  // Steps are written in the order of their stages, and within a stage by ascending depth.
+  Stage stage = Stage::ordinary;
+  std::size_t depth = 0;  // The length of the longest chain of its owners in the same stage.
 
-  std::string_view action() const {
-    return !skipped.empty() ? "skip" : !past ? "delete" : mod_revision == 0 ? "restore" : "change";
-  }
+  // Returns "skip", "delete", "restore" or "change".
+  std::string_view action() const;
 };
 
 // What a revert would do.
