@@ -24,101 +24,222 @@ namespace json = boost::json;
 
 constexpr std::uint64_t short_page = 1000;
 
+// Sends a read to the cluster, or to the archive that answers in its place.
+cli::CallResult read_path(Context& context, const std::string& path, const std::string& query) {
+  return context.cluster.call("GET",
+                              path,
+                              query + (context.options.local ? "&level=local" : ""),
+                              "",
+                              cli::RequestKind::read);
+}
+
+// What to ask for in one request for changes.
+struct HistoryPage {
+  std::uint64_t limit = short_page;
+  bool has_values = true;
+  bool has_previous_values = false;
+};
+
+cli::CallResult fetch_changes(Context& context,
+                              const HistoryPage& page,
+                              const std::string& position) {
+  std::string query = fmt::format("{}={}&limit={}",
+                                  context.options.prefix ? "prefix" : "key",
+                                  http::percent_encode(context.operands.front()),
+                                  page.limit);
+  if (!page.has_values) {
+    query += "&keys";
+  }
+  if (page.has_previous_values) {
+    query += "&previous";
+  }
+  return read_path(context, "/v1/history", query + position);
+}
+
+// What differs between the history of a cluster and that of an archive.
+class HistorySource {
+ public:
+  virtual ~HistorySource() = default;
+
+  // Returns what to ask for after `printed` changes, regardless of -limit.
+  virtual HistoryPage next_page(std::uint64_t printed) const = 0;
+  // Returns true if `change` precedes -since.
+  virtual bool is_too_old(const json::object& change) const = 0;
+  // Looks up the value that `change` has replaced. Returns nullopt if it is no longer known.
+  virtual std::optional<std::string> fetch_previous(const json::object& change) const = 0;
+  // Tells the user if the source lacks a part of the requested period.
+  virtual void print_coverage(bool has_reached_limit) const = 0;
+  // Returns the end of the message that no change was found.
+  virtual std::string_view advice_if_empty() const = 0;
+};
+
+class ClusterHistory final : public HistorySource {
+ public:
+  explicit ClusterHistory(Context& context) : context_(context), options_(context.options) {}
+
+  HistoryPage next_page(std::uint64_t /*printed*/) const override {
+    return {.has_values = shows_values()};
+  }
+
+  bool is_too_old(const json::object& change) const override {
+    const auto time_ns = parse_timestamp(bytes_field(change, "time")).value_or(0);
+    return WallInstant(Duration(time_ns / 1000)) < options_.since.time ||
+           Revision{number_field(change, "revision")} < options_.since.revision;
+  }
+
+  std::optional<std::string> fetch_previous(const json::object& change) const override {
+    const cli::CallResult result =
+        read_path(context_,
+                  "/v1/kv/" + http::percent_encode(bytes_field(change, "key")),
+                  fmt::format("revision={}", number_field(change, "revision") - 1));
+    const auto* response = std::get_if<http::Response>(&result);
+    if (response == nullptr || !is_success(*response)) {
+      return std::nullopt;
+    }
+    return response->body;
+  }
+
+  // A read at -since fails if that part of the history has been compacted.
+  void print_coverage(bool has_reached_limit) const override {
+    if (has_reached_limit || options_.since.is_latest()) {
+      return;
+    }
+    const cli::CallResult result = fetch_changes(
+        context_, {.limit = 1, .has_values = shows_values()}, read_parameters(options_.since));
+    const auto* response = std::get_if<http::Response>(&result);
+    if (response != nullptr && !is_success(*response)) {
+      report_error(context_, *response);
+    }
+  }
+
+  std::string_view advice_if_empty() const override {
+    return "; older changes may be in an archive or a backup (-from)";
+  }
+
+ private:
+  bool shows_values() const {
+    return options_.output == OutputFormat::json || options_.shows_diffs || !options_.prefix;
+  }
+
+  Context& context_;
+  const Options& options_;
+};
+
+class ArchiveHistory final : public HistorySource {
+ public:
+  explicit ArchiveHistory(Context& context) : context_(context), options_(context.options) {}
+
+  // Pages are long, because each one may have to read a base again.
+  HistoryPage next_page(std::uint64_t printed) const override {
+    constexpr std::uint64_t diff_page = 5000;
+    constexpr std::uint64_t long_page = 100'000;
+    if (options_.shows_diffs) {
+      return {.limit = diff_page, .has_previous_values = true};
+    }
+    if (options_.output == OutputFormat::json) {
+      return {.limit = long_page};
+    }
+    // A value costs the decompression of its segment, so the table of one key shows only the newest
+    // ones.
+    if (!options_.prefix && printed < short_page) {
+      return {.limit = short_page};
+    }
+    return {.limit = long_page, .has_values = false};
+  }
+
+  // An archive applies -since itself.
+  bool is_too_old(const json::object& /*change*/) const override { return false; }
+
+  // A page already has every previous value that the archive knows.
+  std::optional<std::string> fetch_previous(const json::object& /*change*/) const override {
+    return std::nullopt;
+  }
+
+  void print_coverage(bool /*has_reached_limit*/) const override {
+    if (!options_.at.is_latest() || context_.archive->archive().is_backup()) {
+      return;
+    }
+    const store::archive::ArchiveFile& end = context_.archive->archive().spans().back().back();
+    context_.streams.err << fmt::format("graftd client: the archive ends at {}, revision {}\n",
+                                        format_rfc3339_us(end.time),
+                                        end.to.value);
+  }
+
+  std::string_view advice_if_empty() const override {
+    return options_.prefix ? "" : "; for a prefix, add -prefix";
+  }
+
+ private:
+  Context& context_;
+  const Options& options_;
+};
+
+std::string author_of(const json::object& change) {
+  if (change.contains("lease_expired")) {
+    return "lease expired";
+  }
+  return change.contains("address") ? client_of(change).describe() : "-";
+}
+
+// Prints the changes of a source, page by page.
 class History {
  public:
-  explicit History(Context& context)
-      : context_(context), options_(context.options), key_(context.operands.front()) {}
+  History(Context& context, const HistorySource& source)
+      : context_(context), options_(context.options), source_(source) {}
 
   int run() {
     std::string position = read_parameters(options_.at);
-    for (bool has_more = true; has_more;) {
-      const cli::CallResult result = fetch(position, page_limit());
-      json::object page = parse_object(std::get_if<http::Response>(&result));
+    while (!has_reached_limit()) {
+      request_ = source_.next_page(count_);
+      if (options_.limit != 0) {
+        request_.limit = std::min(request_.limit, options_.limit - count_);
+      }
+      const cli::CallResult result = fetch_changes(context_, request_, position);
+      const json::object page = parse_object(std::get_if<http::Response>(&result));
       if (page.empty()) {
         return report_failure(context_, result);
       }
-      has_more = print_page(objects_in(page, "changes")) && page["next"].is_object() &&
-                 (options_.limit == 0 || count_ < options_.limit);
-      for (const json::value& note :
-           page["notes"].is_array() ? page["notes"].get_array() : json::array()) {
-        context_.streams.err << "graftd client: " << net::scalar_to_string(&note) << "\n";
+      const bool is_within_period = print_page(objects_in(page, "changes"));
+      print_notes(page);
+      const json::object* next = net::find_object(page, "next");
+      if (!is_within_period || next == nullptr) {
+        break;
       }
       position.clear();
-      for (const auto& [name, value] : has_more ? page["next"].get_object() : json::object()) {
+      for (const auto& [name, value] : *next) {
         position += fmt::format("&{}={}", std::string(name), net::scalar_to_string(&value));
       }
     }
-    if (context_.archive == nullptr && (options_.limit == 0 || count_ < options_.limit)) {
-      print_compaction();
-    }
-    if (context_.archive != nullptr && options_.at.is_latest() &&
-        !context_.archive->archive().is_backup()) {
-      const store::archive::ArchiveFile& end = context_.archive->archive().spans().back().back();
-      context_.streams.err << fmt::format("graftd client: the archive ends at {}, revision {}\n",
-                                          format_rfc3339_us(end.time),
-                                          end.to.value);
-    }
+    source_.print_coverage(has_reached_limit());
     if (count_ == 0) {
       context_.streams.err << fmt::format(
           "graftd client: the history has no change to \"{}\"{}{}\n",
-          escape_controls(key_),
+          escape_controls(context_.operands.front()),
           options_.since.is_latest() && options_.at.is_latest() ? "" : " in that period",
-          context_.archive == nullptr ? "; older changes may be in an archive or a backup (-from)"
-          : options_.prefix           ? ""
-                                      : "; for a prefix, add -prefix");
+          source_.advice_if_empty());
+      return exit_failure;
     }
-    return count_ == 0 ? exit_failure : 0;
+    return 0;
   }
 
  private:
   bool is_json() const { return options_.output == OutputFormat::json; }
 
-  // A value from an archive costs the decompression of its segment, so the table of one key shows
-  // only the newest ones.
-  bool needs_values() const {
-    return is_json() || options_.shows_diffs ||
-           (!options_.prefix && (context_.archive == nullptr || count_ < short_page));
-  }
+  bool has_reached_limit() const { return options_.limit != 0 && count_ >= options_.limit; }
 
-  // Each page of an archive may have to read a base again.
-  std::uint64_t page_limit() const {
-    const std::uint64_t usual = context_.archive == nullptr    ? short_page
-                                : options_.shows_diffs         ? 5000
-                                : needs_values() && !is_json() ? short_page
-                                                               : 100'000;
-    return options_.limit == 0 ? usual : std::min(usual, options_.limit - count_);
-  }
-
-  cli::CallResult get(const std::string& path, const std::string& query) {
-    return context_.cluster.call(
-        "GET", path, query + (options_.local ? "&level=local" : ""), "", cli::RequestKind::read);
-  }
-
-  cli::CallResult fetch(const std::string& position, std::uint64_t limit) {
-    return get("/v1/history",
-               fmt::format("{}={}&limit={}{}{}{}",
-                           options_.prefix ? "prefix" : "key",
-                           http::percent_encode(key_),
-                           limit,
-                           needs_values() ? "" : "&keys",
-                           options_.shows_diffs && context_.archive != nullptr ? "&previous" : "",
-                           position));
-  }
-
-  // An archive applies -since itself.
-  bool is_too_old(const json::object& change) const {
-    const store::archive::When& since = options_.since;
-    const auto time_ns = parse_timestamp(bytes_field(change, "time")).value_or(0);
-    return context_.archive == nullptr &&
-           (WallInstant(Duration(time_ns / 1000)) < since.time ||
-            Revision{number_field(change, "revision")} < since.revision);
+  void print_notes(const json::object& page) {
+    if (const json::array* notes = net::find_array(page, "notes")) {
+      for (const json::value& note : *notes) {
+        context_.streams.err << "graftd client: " << net::scalar_to_string(&note) << "\n";
+      }
+    }
   }
 
   // Returns false if the page reaches the beginning of the period.
   bool print_page(std::vector<json::object> changes) {
     const std::size_t listed = changes.size();
-    changes.erase(std::ranges::find_if(changes, [&](auto& change) { return is_too_old(change); }),
-                  changes.end());
+    const auto is_too_old = [&](const json::object& change) { return source_.is_too_old(change); };
+    changes.erase(std::ranges::find_if(changes, is_too_old), changes.end());
     std::vector<cli::Row> rows = {
         {"REVISION", "TIME", "AUTHOR", "CHANGE", "SIZE", options_.prefix ? "KEY" : "VALUE"}};
     for (json::object& change : changes) {
@@ -138,23 +259,34 @@ class History {
     return changes.size() == listed;
   }
 
-  cli::Row to_row(const json::object& change) const {
+  // Returns the last column of the table.
+  std::string key_or_preview(const json::object& change) const {
     constexpr std::size_t preview_bytes_max = 48;
+    if (options_.prefix || options_.shows_diffs) {
+      return bytes_field(change, "key");
+    }
+    if (!request_.has_values && change.contains("size")) {
+      return "(-until shows it)";
+    }
     const std::string value = bytes_field(change, "value");
+    if (!viz::values::is_plain_text(value)) {
+      return "(binary; -diff decodes it)";
+    }
     const std::string_view preview = truncate_utf8(value, preview_bytes_max);
+    return std::string(preview) + (preview.size() < value.size() ? "..." : "");
+  }
+
+  cli::Row to_row(const json::object& change) const {
+    std::string time = cli::field_text(change, "time");
+    if (change.contains("not_before")) {
+      time = bytes_field(change, "not_before") + ".." + time;
+    }
     return {cli::field_text(change, "revision"),
-            (change.contains("not_before") ? bytes_field(change, "not_before") + ".." : "") +
-                cli::field_text(change, "time"),
-            change.contains("lease_expired") ? "lease expired"
-            : change.contains("address")     ? client_of(change).describe()
-                                             : "-",
+            time,
+            author_of(change),
             cli::field_text(change, "type"),
             change.contains("size") ? cli::format_bytes(number_field(change, "size")) : "-",
-            options_.prefix || options_.shows_diffs      ? bytes_field(change, "key")
-            : !needs_values() && change.contains("size") ? "(-until shows it)"
-            : !viz::values::is_plain_text(value)
-                ? "(binary; -diff decodes it)"
-                : std::string(preview) + (preview.size() < value.size() ? "..." : "")};
+            key_or_preview(change)};
   }
 
   // Returns the value that `change` has replaced, or nullopt if that is no longer known.
@@ -163,15 +295,7 @@ class History {
         change.contains("previous_base64")) {
       return bytes_field(change, "previous");
     }
-    if (context_.archive != nullptr) {
-      return std::nullopt;
-    }
-    const cli::CallResult result =
-        get("/v1/kv/" + http::percent_encode(bytes_field(change, "key")),
-            fmt::format("revision={}", number_field(change, "revision") - 1));
-    const auto* response = std::get_if<http::Response>(&result);
-    return response != nullptr && is_success(*response) ? std::optional(response->body)
-                                                        : std::nullopt;
+    return source_.fetch_previous(change);
   }
 
   void print_diff(json::object& change) {
@@ -201,20 +325,10 @@ class History {
     context_.streams.out << "\n";
   }
 
-  void print_compaction() {
-    if (options_.since.is_latest()) {
-      return;
-    }
-    const cli::CallResult result = fetch(read_parameters(options_.since), 1);
-    if (const auto* response = std::get_if<http::Response>(&result);
-        response != nullptr && !is_success(*response)) {
-      report_error(context_, *response);
-    }
-  }
-
   Context& context_;
   const Options& options_;
-  const std::string& key_;
+  const HistorySource& source_;
+  HistoryPage request_;      // That of the page that is being printed.
   std::uint64_t count_ = 0;  // The changes that have been printed.
 };
 
@@ -223,7 +337,10 @@ class History {
 int run_history(Context& context) {
   expect_operands(
       context, 1, "history takes one key, or with -prefix one prefix: history app/config");
-  return History(context).run();
+  if (context.archive != nullptr) {
+    return History(context, ArchiveHistory(context)).run();
+  }
+  return History(context, ClusterHistory(context)).run();
 }
 
 }  // namespace graftd::client
