@@ -222,7 +222,7 @@ Reader::Page Reader::find_changes(const http::Request& request) {
     ++seen;
     return true;
   };
-  for (; page.span >= oldest_span_; newest = (--page.span)->back().to, seen = skip = 0) {
+  while (page.span >= oldest_span_) {
     const When since = page.span == oldest_span_ ? since_ : When{.time = since_.time};
     archive_.for_each_change(*page.span, range, newest, since, add);
     if (page.next.empty()) {
@@ -235,6 +235,10 @@ Reader::Page Reader::find_changes(const http::Request& request) {
       page.next = position_json(*(page.span - 1), (page.span - 1)->back().to, 0);
       break;
     }
+    --page.span;
+    newest = page.span->back().to;
+    seen = 0;
+    skip = 0;
   }
   return page;
 }
