@@ -5,6 +5,8 @@
 #include "cmd/cli/logging/log.hpp"
 #include "net/etcdclient/watch.hpp"
 #include "net/loop/clock.hpp"
+#include "net/service/errors.hpp"
+#include "net/tls/client_socket.hpp"
 #include "store/archive/follower.hpp"
 
 #include <fmt/core.h>
@@ -65,15 +67,22 @@ Change to_change(const pb::Event& event) {
   return change;
 }
 
-// Adds what to do to the errors that a new user meets first.
-std::string with_advice(const std::string& error, bool may_need_tls) {
-  const auto has = [&](std::string_view text) { return error.find(text) != std::string::npos; };
-  return error + (has("permission denied") || has("user name is empty")
-                      ? "; give the credentials of root with -user, or -cert and -key"
-                  : may_need_tls && (has("closed the connection") || has("Connection reset"))
-                      ? "; if the source uses TLS, give -cacert, -cert and -key"
-                  : has("No space left") ? "; enlarge the disk, or lower -keep or -max-size"
-                                         : "");
+// Adds what to do to the errors that a new user meets first. The texts that it looks for are those
+// of etcd's API and of the operating system.
+std::string with_advice(const std::runtime_error& error, bool may_need_tls) {
+  const std::string message = error.what();
+  const auto has = [&](std::string_view text) { return message.find(text) != std::string::npos; };
+  if (has("permission denied") || has("user name is empty")) {
+    return message + "; give the credentials of root with -user, or -cert and -key";
+  }
+  const bool is_closed = dynamic_cast<const tls::ConnectionClosed*>(&error) != nullptr;
+  if (may_need_tls && (is_closed || has("Connection reset"))) {
+    return message + "; if the source uses TLS, give -cacert, -cert and -key";
+  }
+  if (has("No space left")) {
+    return message + "; enlarge the disk, or lower -keep or -max-size";
+  }
+  return message;
 }
 
 // What outlasts a connection.
@@ -107,7 +116,9 @@ struct Shared {
     measurements.bytes = writer.bytes();
   }
 
-  void report_error(const std::string& text, const HostPort& endpoint, const std::string& error) {
+  void report_error(const std::string& text,
+                    const HostPort& endpoint,
+                    const std::runtime_error& error) {
     ++measurements.errors;
     logging::log_persistent_warning(
         text, {{"endpoint", to_string(endpoint)}, {"error", with_advice(error, may_need_tls)}});
@@ -302,7 +313,8 @@ class Session {
       follower_->on_compacted(to_revision(response.compact_revision()));
       open_watch();
     } else if (response.canceled()) {
-      shared_.needs_fragments |= response.cancel_reason().find("fragment") != std::string::npos;
+      shared_.needs_fragments |=
+          response.cancel_reason().find(service::fragment_advice) != std::string::npos;
       throw std::runtime_error("the source has canceled the watch: " + response.cancel_reason());
     } else if (!response.fragment()) {
       follower_->on_response_end();
@@ -406,7 +418,7 @@ class Session {
       throw;
     } catch (const std::runtime_error& error) {
       base_job_.reset();
-      shared_.report_error("cannot save a base; retrying", endpoint_, error.what());
+      shared_.report_error("cannot save a base; retrying", endpoint_, error);
       shared_.next_base_attempt = Clock::now() + shared_.base_retry;
       shared_.base_retry = std::min(2 * shared_.base_retry, base_retry_max);
     }
@@ -489,7 +501,7 @@ void run_archiver(const Settings& settings,
         if (dynamic_cast<const OtherCluster*>(&error) != nullptr && attempts >= endpoints.size()) {
           throw;
         }
-        shared.report_error("cannot follow the source; retrying", endpoint, error.what());
+        shared.report_error("cannot follow the source; retrying", endpoint, error);
       }
     };
     ++attempts;

@@ -18,9 +18,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <iostream>
-#include <system_error>
 
 namespace graftd::chaos {
 
@@ -188,10 +186,8 @@ HttpResponse call_http(const HttpRequest& request) {
                                      .remote = {}},
                                     timeout);
   if (!response) {
-    const std::string& message = response.error().message;
-    return {.status = 0,
-            .body = message,
-            .is_refused = message.ends_with(std::generic_category().message(ECONNREFUSED))};
+    return {
+        .status = 0, .body = response.error().message, .is_refused = response.error().is_refused};
   }
   HttpResponse result{.status = response->status, .body = response->body};
   if (http::is_from_node(*response)) {

@@ -6,6 +6,7 @@
 #include "net/health/member_report.hpp"
 #include "net/http/served_by_header.hpp"
 #include "net/loop/clock.hpp"
+#include "net/service/errors.hpp"
 #include "viz/diagnosis/finding.hpp"
 #include "viz/diagnosis/verdict.hpp"
 
@@ -38,13 +39,21 @@ struct EndpointStatus {
   std::optional<health::MemberReport> report{};
   std::string id{};          // From the status or the member list; empty if unknown.
   bool is_left_out = false;  // The node was not asked, because it may not receive the credentials.
+  bool is_starting = false;
+  bool has_expired_certificate = false;
 };
 
 EndpointStatus parse_status(const HostPort& endpoint, const cli::HttpResult& result) {
   EndpointStatus node{.address = endpoint, .endpoint = to_string(endpoint)};
   if (!result.has_value() || !http::is_from_node(*result) || !is_success(*result)) {
     node.error = cli::describe_failure(endpoint, result);
-    node.is_left_out = result.has_error() && result.error().is_withheld;
+    if (result.has_error()) {
+      node.is_left_out = result.error().is_withheld;
+      node.has_expired_certificate =
+          result.error().certificate_problem == tls::CertificateProblem::remote_expired;
+    } else {
+      node.is_starting = service::is_starting_error(cli::error_message(*result));
+    }
     return node;
   }
   boost::system::error_code ec;
@@ -78,7 +87,7 @@ bool names_member(const viz::diagnosis::Finding& finding, const EndpointStatus& 
 void add_expired_certificates(std::vector<EndpointStatus>& nodes,
                               viz::diagnosis::Verdict& verdict) {
   for (EndpointStatus& node : nodes) {
-    if (node.error.find("its certificate has expired") == std::string::npos) {
+    if (!node.has_expired_certificate) {
       continue;
     }
     const std::string& name = node.id.empty() ? node.endpoint : node.id;
@@ -157,7 +166,7 @@ std::string_view format_problem(const EndpointStatus& node,
   if (verdict.members.contains(node.id)) {
     standing = verdict.members.at(node.id);
   }
-  if (node.error.find("this node is starting") != std::string::npos) {
+  if (node.is_starting) {
     return "starting";
   }
   if (node.is_left_out && standing == Standing::unreported) {

@@ -2,6 +2,7 @@
 
 #include "net/etcd/ranges.hpp"
 #include "net/etcd/shared_response.hpp"
+#include "net/service/errors.hpp"
 #include "net/service/watch_set.hpp"
 
 #include <fmt/core.h>
@@ -310,10 +311,11 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
           output.id,
           latest_state(),
           fmt::format("graftd: the events of revision {} have {} bytes, more than one response may "
-                      "have ({}); watch with the fragment option, or raise {}",
+                      "have ({}); {}, or raise {}",
                       output.events.back()->revision.value,
                       bytes,
                       bytes_max,
+                      service::fragment_advice,
                       account().budget().options().flag));
     }
     sending_ = Sending{std::move(output), {events_field, wire_format()}};

@@ -42,8 +42,9 @@ boost::system::result<int, ClientError> open_connection(const HostPort& endpoint
   const boost::system::result<int> socket = net::connect_tcp(addresses->get(), deadline);
   if (!socket) {
     const bool timed_out = socket.error() == boost::system::errc::timed_out;
-    return ClientError{
-        false, prefix + (timed_out ? "no response before the timeout" : socket.error().message())};
+    return ClientError{.message = prefix + (timed_out ? "no response before the timeout"
+                                                      : socket.error().message()),
+                       .is_refused = socket.error() == boost::system::errc::connection_refused};
   }
   return {boost::system::in_place_value, *socket};
 }
@@ -127,7 +128,8 @@ std::optional<ClientError> BlockingTransport::open(const HostPort& endpoint,
   }
   return ClientError{
       .message = fmt::format("cannot connect to {}: {}", to_string(endpoint), handshake.reason),
-      .is_permanent = handshake.status != tls::HandshakeResult::Status::disconnected};
+      .is_permanent = handshake.status != tls::HandshakeResult::Status::disconnected,
+      .certificate_problem = handshake.certificate_problem};
 }
 
 tls::HandshakeResult BlockingTransport::tls_handshake(Deadline deadline) {
@@ -202,7 +204,9 @@ std::optional<ClientError> BlockingTransport::certificate_rejection() const {
   if (!tls_ || tls_->late_rejection().empty()) {
     return std::nullopt;
   }
-  return ClientError{.message = tls_->late_rejection(), .is_permanent = true};
+  return ClientError{.message = tls_->late_rejection(),
+                     .is_permanent = true,
+                     .certificate_problem = tls_->late_problem()};
 }
 
 namespace {

@@ -3,6 +3,7 @@
 #include "core/host_port.hpp"
 #include "core/types.hpp"
 #include "net/http/message.hpp"
+#include "net/tls/certificate_problem.hpp"
 
 #include <boost/system/result.hpp>
 
@@ -30,6 +31,8 @@ struct ClientError {
   // True if retrying cannot succeed until a certificate or a flag is changed.
   bool is_permanent = false;
   bool is_withheld = false;  // The request was not sent because of Credentials::is_endpoint_named.
+  bool is_refused = false;   // Connecting failed with ECONNREFUSED.
+  tls::CertificateProblem certificate_problem = tls::CertificateProblem::none;
 };
 
 // Throws std::runtime_error with the message of `failure`. Boost calls this hook when value() is

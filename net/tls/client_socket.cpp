@@ -102,7 +102,7 @@ struct ClientSocket::Impl {
         return {buffer.data(), static_cast<std::size_t>(size)};
       }
       if (size == 0) {
-        throw std::runtime_error("the server closed the connection");
+        throw ConnectionClosed();
       }
       if (errno != EAGAIN && errno != EINTR) {
         throw std::system_error(errno, std::generic_category(), "cannot receive");

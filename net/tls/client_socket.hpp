@@ -4,12 +4,18 @@
 
 #include <chrono>
 #include <memory>
+#include <stdexcept>
 #include <string>
 #include <string_view>
 
 namespace graftd::tls {
 
 class Certificates;
+
+// Thrown by ClientSocket when the server has closed the TCP connection.
+struct ConnectionClosed : std::runtime_error {
+  ConnectionClosed() : std::runtime_error("the server closed the connection") {}
+};
 
 // A blocking TCP client connection with optional TLS, for protocols that both ends write to at any
 // time, such as HTTP/2. Not thread-safe. Functions throw std::runtime_error when the connection

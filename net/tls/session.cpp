@@ -118,18 +118,28 @@ int verify_member(int preverify_ok, X509_STORE_CTX* verify_context) {
   return 0;
 }
 
+// Returns the pending OpenSSL error as the number of a TLS alert from the remote end.
+int pending_alert() { return ERR_GET_REASON(ERR_peek_error()) - SSL_AD_REASON_OFFSET; }
+
+CertificateProblem problem_of_alert(int alert) {
+  if (alert == SSL_AD_CERTIFICATE_REQUIRED) {
+    return CertificateProblem::local_missing;
+  }
+  const bool is_about_certificate =
+      alert == SSL_AD_UNKNOWN_CA ||
+      (alert >= SSL_AD_BAD_CERTIFICATE && alert <= SSL_AD_CERTIFICATE_UNKNOWN);
+  return is_about_certificate ? CertificateProblem::local_rejected : CertificateProblem::none;
+}
+
 // Describes the remote end's alert about this end's certificate. Returns an empty string if the
 // pending OpenSSL error is not such an alert.
 std::string describe_peer_alert(const Files& files, Role role) {
-  const int alert = ERR_GET_REASON(ERR_peek_error()) - SSL_AD_REASON_OFFSET;
+  const int alert = pending_alert();
   if (!files.empty()) {
     if (alert == SSL_AD_CERTIFICATE_REQUIRED) {
       return "the remote side requires a client certificate, but none was presented";
     }
-    const bool is_about_certificate =
-        alert == SSL_AD_UNKNOWN_CA ||
-        (alert >= SSL_AD_BAD_CERTIFICATE && alert <= SSL_AD_CERTIFICATE_UNKNOWN);
-    if (!is_about_certificate) {
+    if (problem_of_alert(alert) == CertificateProblem::none) {
       return "";
     }
     if (files.generated_days > 0) {
@@ -237,12 +247,19 @@ struct Session::Impl {
 
   HandshakeResult rejection_result() const {
     const long verify_result = SSL_get_verify_result(ssl);
+    CertificateProblem problem = problem_of_alert(pending_alert());
+    if (verify_result == X509_V_ERR_CERT_HAS_EXPIRED) {
+      problem = CertificateProblem::remote_expired;
+    } else if (verify_result != X509_V_OK) {
+      problem = CertificateProblem::remote_invalid;
+    }
     const std::string specific = verify_result != X509_V_OK
                                      ? describe_verify_error(verify_result, host, files())
                                      : describe_peer_alert(files(), role);
     const std::string generic = "the TLS handshake failed: " + openssl::pop_error_reason();
     return {.status = HandshakeResult::Status::rejected,
             .reason = specific.empty() ? generic : specific,
+            .certificate_problem = problem,
             .rejected_certificate = rejected_certificate};
   }
 
@@ -252,6 +269,7 @@ struct Session::Impl {
     failure = is_close_notify ? error_code(boost::asio::error::eof)
                               : error_code(EPROTO, boost::system::system_category());
     late_rejection = describe_peer_alert(files(), role);
+    late_problem = problem_of_alert(pending_alert());
     ERR_clear_error();
   }
 
@@ -288,6 +306,7 @@ struct Session::Impl {
   std::time_t peer_not_after = std::numeric_limits<std::time_t>::max();
   error_code failure{};  // Once set, every later read() returns it.
   std::string late_rejection{};
+  CertificateProblem late_problem = CertificateProblem::none;
 };
 
 Session::Session(std::shared_ptr<Certificates> certificates,
@@ -459,6 +478,8 @@ void Session::shrink_input_buffer() {
 }
 
 const std::string& Session::late_rejection() const { return impl_->late_rejection; }
+
+CertificateProblem Session::late_problem() const { return impl_->late_problem; }
 
 bool Session::is_outdated() const {
   return impl_->context->replaced || std::time(nullptr) > impl_->peer_not_after;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "net/clients/peer_identity.hpp"
+#include "net/tls/certificate_problem.hpp"
 
 #include <boost/system/error_code.hpp>
 
@@ -51,6 +52,7 @@ struct HandshakeResult {
   // Why the handshake failed, as a phrase for an error message in which "its" refers to the remote
   // end. Empty on success.
   std::string reason{};
+  CertificateProblem certificate_problem = CertificateProblem::none;
   // The subject, issuer and dates of the certificate that this end rejected, if any, as a phrase.
   std::string rejected_certificate{};
   // The identity in the remote end's verified certificate. Null if the handshake failed, or if
@@ -128,6 +130,8 @@ class Session {
   // string if it did not. In TLS 1.3, a client learns of the rejection only through a failed
   // read(); the server has then read nothing that the client wrote.
   const std::string& late_rejection() const;
+  // Returns the problem that late_rejection() describes.
+  CertificateProblem late_problem() const;
   // Returns true if the certificates have been reloaded since the handshake or the remote end's
   // certificate has expired, so the connection should be replaced. Requires: the handshake has
   // succeeded.

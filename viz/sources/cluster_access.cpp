@@ -214,7 +214,7 @@ ClusterAccess::Result ClusterAccess::send(const HostPort& address,
 }
 
 bool lacks_certificate(const http::ClientError& error) {
-  return error.message.find("requires a client certificate") != std::string::npos;
+  return error.certificate_problem == tls::CertificateProblem::local_missing;
 }
 
 std::string error_text(const ClusterAccess::Result& result) {

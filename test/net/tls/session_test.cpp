@@ -114,6 +114,7 @@ TEST_CASE_FIXTURE(TlsFixture,
   CHECK(expired.server.rejected_with("expired"));
   CHECK(expired.client.read().empty());
   CHECK(expired.client.session.late_rejection().find("expired") != std::string::npos);
+  CHECK(expired.client.session.late_problem() == CertificateProblem::local_rejected);
 }
 
 TEST_CASE_FIXTURE(TlsFixture, "a certificate signed by a client certificate is rejected") {
