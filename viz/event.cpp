@@ -259,9 +259,10 @@ Body parse_config_change(const Details& details) {
 }
 
 Body parse_connection(const Details& details) {
-  return PeerConnection{.peer = get_name(details, "peer"),
-                        .state = get_name(details, "state"),
-                        .error = get_text(details, "error", text_bytes_max)};
+  return PeerConnection{
+      .peer = get_name(details, "peer"),
+      .state = get_name(details, "state"),
+      .error = parse_dial_error(get_string(details, "error_code"), get_string(details, "error"))};
 }
 
 // Parses a message ID such as "node0.1.42" (sender, incarnation, number). The sender's name may

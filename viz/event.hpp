@@ -1,5 +1,7 @@
 #pragma once
 
+#include "core/dial_error.hpp"
+
 #include <boost/json/object.hpp>
 
 #include <compare>
@@ -213,7 +215,7 @@ struct ConfigChange {
 struct PeerConnection {
   std::string peer;
   std::string state;  // "up", "down", "refused" or "unreachable".
-  std::string error;
+  DialError error = DialError::none;
 };
 
 // A `msg.send` or `msg.recv` event: the node has sent or received a Raft message.

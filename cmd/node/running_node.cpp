@@ -357,7 +357,8 @@ peers::Callbacks RunningNode::peer_callbacks() {
               [this](const NodeId& peer) { replica_loop_.step(raft::MessageArriving{peer}); },
           .on_link = [this](const NodeId& peer,
                             peers::LinkState link,
-                            const std::string& reason) { on_link(peer, link, reason); },
+                            DialError error,
+                            const std::string& reason) { on_link(peer, link, error, reason); },
           .on_drop =
               [this](const raft::Message& message, const std::string& reason) {
                 stats_.on_message_dropped(reason);
@@ -420,7 +421,10 @@ void RunningNode::write_log(raft::LogWrite&& write) {
   });
 }
 
-void RunningNode::on_link(const NodeId& peer, peers::LinkState link, const std::string& reason) {
+void RunningNode::on_link(const NodeId& peer,
+                          peers::LinkState link,
+                          DialError error,
+                          const std::string& reason) {
   operator_log_.on_link_change(peer, link, reason, net::instant_now());
   if (replica_.configuration().contains(peer)) {
     report_change_soon();
@@ -441,8 +445,10 @@ void RunningNode::on_link(const NodeId& peer, peers::LinkState link, const std::
       member_.on_link_rejected();
       [[fallthrough]];
     case peers::LinkState::unreachable:
-      emit(event::PeerConnection{
-          .peer = peer, .state = std::string(peers::name_of(link)), .error = reason});
+      emit(event::PeerConnection{.peer = peer,
+                                 .state = std::string(peers::name_of(link)),
+                                 .error = reason,
+                                 .error_code = error});
       return;
   }
 }

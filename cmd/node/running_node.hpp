@@ -118,7 +118,10 @@ class RunningNode {
   SubmitFunction internal_submit();
 
   void write_log(raft::LogWrite&& write);
-  void on_link(const NodeId& peer, peers::LinkState link, const std::string& reason);
+  void on_link(const NodeId& peer,
+               peers::LinkState link,
+               DialError error,
+               const std::string& reason);
   void on_rejected_peer(const std::string& remote, const std::string& reason);
   Timestamps read_clock();
   void on_tick();

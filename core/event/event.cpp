@@ -220,6 +220,7 @@ Descriptor describe(const PeerConnection&) { return {"peer.conn", "net", "info"}
 
 void write_fields(FieldWriter& out, const PeerConnection& event) {
   out.node("peer", event.peer).text("state", event.state).text("error", event.error);
+  out.text("error_code", dial_error_code(event.error_code));
 }
 
 void write_entry(FieldWriter& fields, const EntrySummary& entry) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/configuration.hpp"
+#include "core/dial_error.hpp"
 #include "core/entry.hpp"
 #include "core/event/process_events.hpp"
 #include "core/types.hpp"
@@ -166,6 +167,7 @@ struct PeerConnection {
   NodeId peer;
   std::string state;  // "up", "down", "refused" or "unreachable".
   std::string error;  // The cause of "refused" or "unreachable"; otherwise empty.
+  DialError error_code = DialError::none;
 };
 
 // A description of one log entry in a LogAppend event.

@@ -28,6 +28,7 @@ constexpr auto visit_peer_fields = [](auto& peer, auto visit) {
   visit("shut_down", peer.shut_down);
   visit("rejected", peer.rejected);
   visit("error", peer.error);
+  visit("error_code", peer.error_code);
   visit("lossy_seconds", peer.lossy_seconds);
   visit("retransmissions", peer.retransmissions);
   visit("black_holes", peer.black_holes);
@@ -212,6 +213,10 @@ struct MetricWriter {
     }
   }
 
+  void operator()(std::string_view name, DialError value) const {
+    (*this)(name, std::string(dial_error_code(value)));
+  }
+
   template <class Item, class Fields>
   void operator()(std::string_view name,
                   const std::vector<Item>& items,
@@ -246,6 +251,10 @@ struct MetricReader {
 
   void operator()(std::string_view name, std::string& value) const {
     value = truncate_utf8(net::get_string(object, name), report_text_bytes_max);
+  }
+
+  void operator()(std::string_view name, DialError& value) const {
+    value = parse_dial_error(net::get_string(object, name), net::get_string(object, "error"));
   }
 
   // Skips the items in which the field `required` is empty.

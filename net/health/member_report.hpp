@@ -1,5 +1,7 @@
 #pragma once
 
+#include "core/dial_error.hpp"
+
 #include <boost/json/object.hpp>
 
 #include <cstddef>
@@ -51,6 +53,7 @@ struct PeerMetrics {
   bool shut_down = false;   // The peer announced a clean shutdown and has not returned.
   bool rejected = false;    // `error` is a rejected TLS or peer handshake.
   std::string error{};      // Why connecting to the peer fails; may be empty.
+  DialError error_code = DialError::none;
   // The losses on the way to the peer within the loss window; see peers::LinkLosses.
   std::int64_t lossy_seconds = 0;
   std::int64_t retransmissions = 0;

@@ -68,13 +68,19 @@ struct Network::Impl : std::enable_shared_from_this<Network::Impl> {
   void route_probe(LinkDirection direction, const NodeId& peer, const Probe& probe);
   void deliver_probe(LinkDirection direction, const NodeId& peer, const Probe& probe);
   void on_probe(const NodeId& peer, const Probe& probe);
-  void set_dial_error(const NodeId& peer, bool rejected, const std::string& error);
+  void set_dial_error(const NodeId& peer,
+                      bool rejected,
+                      DialError error,
+                      const std::string& reason);
 
   void on_arriving(const NodeId& peer);
   void on_inbound_up(const NodeId& peer);
   void on_outbound_message(const NodeId& peer);
   void on_outbound_broken(const NodeId& peer, const std::string& reason);
-  void report_link_error(const NodeId& peer, LinkState state, const std::string& reason);
+  void report_link_error(const NodeId& peer,
+                         LinkState state,
+                         DialError error,
+                         const std::string& reason);
   std::shared_ptr<Traffic> traffic_counter(const NodeId& peer);
   Stats stats() const;
   void close();
@@ -166,11 +172,11 @@ Network::Impl::Impl(boost::asio::io_context& io,
           .on_up = [this](const NodeId& peer) { on_inbound_up(peer); },
           .on_down =
               [this](const NodeId& peer, const std::string& reason) {
-                callbacks.on_link(peer, LinkState::down, reason);
+                callbacks.on_link(peer, LinkState::down, DialError::none, reason);
               },
           .on_rejected =
               [this](const NodeId& peer, const std::string& reason) {
-                report_link_error(peer, LinkState::rejected, reason);
+                report_link_error(peer, LinkState::rejected, DialError::other, reason);
               },
           .traffic_counter = [this](const NodeId& peer) { return traffic_counter(peer); },
           .on_auth_failure = callbacks.on_auth_failure,
@@ -250,16 +256,16 @@ std::shared_ptr<OutboundLink> Network::Impl::make_outbound(const NodeId& peer) {
           .on_up =
               [this, peer] {
                 reported_errors.erase(peer);
-                set_dial_error(peer, false, "");
+                set_dial_error(peer, false, DialError::none, "");
               },
           .on_broken = [this,
                         peer](const std::string& reason) { on_outbound_broken(peer, reason); },
           .on_failure =
-              [this, peer](bool rejected, const std::string& reason) {
+              [this, peer](bool rejected, DialError error, const std::string& reason) {
                 on_outbound_broken(peer, reason);
-                set_dial_error(peer, rejected, reason);
+                set_dial_error(peer, rejected, error, reason);
                 const auto state = rejected ? LinkState::rejected : LinkState::unreachable;
-                report_link_error(peer, state, reason);
+                report_link_error(peer, state, error, reason);
               },
           .on_drop = callbacks.on_drop,
           .traffic = traffic_counter(peer),
@@ -284,7 +290,7 @@ void Network::Impl::on_arriving(const NodeId& peer) {
 void Network::Impl::on_inbound_up(const NodeId& peer) {
   reported_errors.erase(peer);
   outbound_only_peers.erase(peer);
-  callbacks.on_link(peer, LinkState::up, "");
+  callbacks.on_link(peer, LinkState::up, DialError::none, "");
   const InboundLink* inbound = acceptor->find(peer);
   if (const auto link = outbound.find(peer); link != outbound.end() && inbound != nullptr) {
     link->second->dial_now(inbound->hello().incarnation);
@@ -301,7 +307,7 @@ void Network::Impl::on_outbound_message(const NodeId& peer) {
 
 void Network::Impl::on_outbound_broken(const NodeId& peer, const std::string& reason) {
   if (outbound_only_peers.erase(peer) > 0) {
-    callbacks.on_link(peer, LinkState::down, reason);
+    callbacks.on_link(peer, LinkState::down, DialError::none, reason);
   }
 }
 
@@ -309,12 +315,13 @@ void Network::Impl::on_outbound_broken(const NodeId& peer, const std::string& re
 // retried indefinitely. The map is cleared when it grows too large.
 void Network::Impl::report_link_error(const NodeId& peer,
                                       LinkState state,
+                                      DialError error,
                                       const std::string& reason) {
   if (reported_errors.size() > limits.non_member_links_max && !reported_errors.contains(peer)) {
     reported_errors.clear();
   }
   if (std::exchange(reported_errors[peer], reason) != reason) {
-    callbacks.on_link(peer, state, reason);
+    callbacks.on_link(peer, state, error, reason);
   }
 }
 
@@ -466,13 +473,17 @@ void Network::Impl::on_probe(const NodeId& peer, const Probe& probe) {
   }
 }
 
-void Network::Impl::set_dial_error(const NodeId& peer, bool rejected, const std::string& error) {
+void Network::Impl::set_dial_error(const NodeId& peer,
+                                   bool rejected,
+                                   DialError error,
+                                   const std::string& reason) {
   if (const auto link = link_health.find(peer); link != link_health.end()) {
     if (link->second.error.empty()) {
       link->second.failing_since = steady_now();
     }
     link->second.rejected = rejected;
-    link->second.error = error;
+    link->second.error = reason;
+    link->second.error_code = error;
   }
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/configuration.hpp"
+#include "core/dial_error.hpp"
 #include "core/event/event.hpp"
 #include "core/raft/effects.hpp"
 #include "core/raft/message.hpp"
@@ -81,8 +82,10 @@ struct Callbacks {
   std::function<void(raft::ReceivedMessage)> on_message;
   // Called repeatedly while a long message from `peer` is arriving.
   std::function<void(const NodeId& peer)> on_arriving = [](const NodeId&) {};
-  // Reports a change in the connectivity to `peer`. `reason` is empty for LinkState::up.
-  std::function<void(const NodeId& peer, LinkState state, std::string reason)> on_link;
+  // Reports a change in the connectivity to `peer`. `reason` is empty for LinkState::up. `error` is
+  // set for LinkState::rejected and LinkState::unreachable.
+  std::function<void(const NodeId& peer, LinkState state, DialError error, std::string reason)>
+      on_link;
   // Reports a dropped message. `reason` is "queue-full", "too-long", "closed" (no open link),
   // "down" (dialing failed), "partition" or "loss" (injected faults), or "replaced" (a vote or
   // acknowledgment from a member whose data directory was replaced).

@@ -21,6 +21,20 @@ using boost::asio::ip::tcp;
 using boost::system::error_code;
 using Clock = std::chrono::steady_clock;
 
+DialError to_dial_error(const error_code& error) {
+  namespace errors = boost::asio::error;
+  if (error == errors::connection_refused) {
+    return DialError::refused;
+  }
+  if (error == errors::connection_reset || error == errors::broken_pipe) {
+    return DialError::reset;
+  }
+  if (error == errors::timed_out || error == errors::network_unreachable) {
+    return DialError::unreachable;
+  }
+  return DialError::other;
+}
+
 }  // namespace
 
 OutboundLink::OutboundLink(boost::asio::io_context& loop,
@@ -54,6 +68,7 @@ void OutboundLink::set_target(std::vector<std::string> addresses, StorageId stor
   failed_attempts_ = 0;
   failures_.clear();
   was_rejected_ = false;
+  round_error_ = DialError::none;
   use_plaintext_ = false;
   redial_delay_ = Duration::zero();
   dial();
@@ -164,7 +179,11 @@ void OutboundLink::dial() {
   state_ = State::dialing;
   dialed_at_ = Clock::now();
   schedule(limits_.connect_timeout, [](OutboundLink& link) {
-    link.fail(link.stream_ ? "TLS handshake timeout" : "connection timeout");
+    if (link.stream_) {
+      link.fail(DialError::tls_timeout, "TLS handshake timeout");
+    } else {
+      link.fail(DialError::other, "connection timeout");
+    }
   });
   resolve();
 }
@@ -173,13 +192,13 @@ void OutboundLink::resolve() {
   const auto parsed = parse_host_port(address());
   const HostPort* address = std::get_if<HostPort>(&parsed);
   if (address == nullptr) {
-    return fail("the address is not host:port");
+    return fail(DialError::other, "the address is not host:port");
   }
   dialed_host_ = address->host;
   resolver_.resolve(address->host, address->port, [this](net::AsyncResolver::Result result) {
     const auto self = shared_from_this();  // A handler may release this link.
     if (!result) {
-      return fail(result.error().message);
+      return fail(DialError::other, result.error().message);
     }
     std::vector<tcp::endpoint> endpoints;
     for (const addrinfo* info = result->get(); info != nullptr; info = info->ai_next) {
@@ -200,7 +219,7 @@ void OutboundLink::connect(const Endpoints& endpoints) {
                                  return;
                                }
                                if (error) {
-                                 return self->fail(error.message());
+                                 return self->fail(to_dial_error(error), error.message());
                                }
                                self->tls_handshake();
                              });
@@ -229,7 +248,10 @@ void OutboundLink::on_tls_handshake(const tls::HandshakeResult& handshake) {
     use_plaintext_ = true;
     return dial();
   }
-  fail(handshake.reason, handshake.status == tls::HandshakeResult::Status::rejected);
+  const bool is_about_certificate = handshake.certificate_problem != tls::CertificateProblem::none;
+  fail(is_about_certificate ? DialError::certificate : DialError::other,
+       handshake.reason,
+       handshake.status == tls::HandshakeResult::Status::rejected);
 }
 
 void OutboundLink::send_hello() {
@@ -251,7 +273,7 @@ void OutboundLink::send_hello() {
   finish_frame(frames, start);
   stream_->write(frames);
   schedule(limits_.handshake_timeout,
-           [](OutboundLink& link) { link.fail("peer handshake timeout"); });
+           [](OutboundLink& link) { link.fail(DialError::other, "peer handshake timeout"); });
 }
 
 void OutboundLink::on_frame(std::string_view payload) {
@@ -275,7 +297,7 @@ void OutboundLink::on_frame(std::string_view payload) {
 void OutboundLink::on_hello_response(std::string_view payload) {
   auto response = decode_hello_response(payload);
   if (!response) {
-    return fail("the remote server is not a graftd peer");
+    return fail(DialError::other, "the remote server is not a graftd peer");
   }
   // Another member may have this address and may reject the Hello with its own certificate. Only
   // the expected peer may accept the Hello or declare this server superseded.
@@ -285,13 +307,13 @@ void OutboundLink::on_hello_response(std::string_view payload) {
     identity_error = stream_->verify_identity(peer_);
   }
   if (!identity_error.empty()) {
-    return fail(identity_error, true);
+    return fail(DialError::certificate, identity_error, true);
   }
   if (!response->accepted()) {
     const std::uint64_t attempt = attempt_;
     handlers_.on_hello_response(*response);
     if (attempt == attempt_) {  // Otherwise the handler has closed the link.
-      fail(response->reason, response->status != HelloStatus::unavailable);
+      fail(DialError::other, response->reason, response->status != HelloStatus::unavailable);
     }
     return;
   }
@@ -314,6 +336,7 @@ void OutboundLink::on_hello_response(std::string_view payload) {
   failed_attempts_ = 0;
   failures_.clear();
   was_rejected_ = false;
+  round_error_ = DialError::none;
   stream_->set_payload_bytes_max(limits_.message_bytes_max);
   handlers_.on_hello_response(*response);
   if (state_ != State::up) {
@@ -338,7 +361,7 @@ void OutboundLink::flush() {
 void OutboundLink::on_broken(const std::string& reason) {
   const auto self = shared_from_this();
   if (draining_ || state_ != State::up) {
-    return fail(reason);
+    return fail(to_dial_error(stream_->io_error()), reason);
   }
   if (Clock::now() - up_since_ < limits_.stable_after) {
     schedule_redial();
@@ -352,18 +375,23 @@ void OutboundLink::on_broken(const std::string& reason) {
 }
 
 // The queued messages are dropped because they would be stale by the time the peer is reachable.
-void OutboundLink::fail(std::string reason, bool rejected) {
+void OutboundLink::fail(DialError error, std::string reason, bool rejected) {
   if (draining_) {
     return close_and_drop();
   }
   failures_ += (failures_.empty() ? "" : "; ") +
                (rejected ? reason : fmt::format("{}: {}", address(), reason));
   was_rejected_ = was_rejected_ || rejected;
+  if (round_error_ != DialError::certificate) {
+    round_error_ = error;
+  }
   const bool is_last = ++failed_attempts_ % addresses_.size() == 0;
   schedule_redial();
   drop_queue("down");
   if (is_last) {
-    handlers_.on_failure(std::exchange(was_rejected_, false), std::exchange(failures_, {}));
+    handlers_.on_failure(std::exchange(was_rejected_, false),
+                         std::exchange(round_error_, DialError::none),
+                         std::exchange(failures_, {}));
   }
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "core/dial_error.hpp"
 #include "core/raft/effects.hpp"
 #include "core/random.hpp"
 #include "net/peers/frame.hpp"
@@ -41,8 +42,9 @@ struct OutboundHandlers {
   // Called when an established connection breaks. The link redials on its own.
   std::function<void(const std::string& reason)> on_broken;
   // Called each time all of the peer's addresses have failed. `rejected` is true if any of these
-  // attempts was rejected in the TLS or peer handshake; `reason` lists all failures.
-  std::function<void(bool rejected, std::string reason)> on_failure;
+  // attempts was rejected in the TLS or peer handshake; `reason` lists all failures. `error` is
+  // that of the last attempt, unless an earlier one failed because of a certificate.
+  std::function<void(bool rejected, DialError error, std::string reason)> on_failure;
   // Reports an outgoing message that was dropped as "closed", "too-long", "queue-full" or "down".
   std::function<void(const raft::Message&, std::string reason)> on_drop;
   std::shared_ptr<Traffic> traffic;  // Counts the bytes of all connections of this link.
@@ -125,7 +127,7 @@ class OutboundLink : public std::enable_shared_from_this<OutboundLink> {
   void flush();
   void on_broken(const std::string& reason);
   // Ends the current attempt, drops the queued messages and schedules the next attempt.
-  void fail(std::string reason, bool rejected = false);
+  void fail(DialError error, std::string reason, bool rejected = false);
   void schedule_redial();
   void close_and_drop();
   void stop_attempt();
@@ -141,13 +143,14 @@ class OutboundLink : public std::enable_shared_from_this<OutboundLink> {
   std::string dialed_host_;  // The host of the current attempt.
   OutboundHandlers handlers_;
   std::vector<std::string> addresses_;
-  std::size_t failed_attempts_ = 0;  // Since the last successful handshake.
-  std::string failures_;             // The errors of the current round through addresses_.
-  bool was_rejected_ = false;        // Whether an attempt of that round was rejected.
-  std::string connected_address_;    // The address of the last successful handshake.
-  StorageId expected_storage_id_;    // From the configuration.
-  StorageId peer_storage_id_;        // From the peer's HelloResponse.
-  Incarnation peer_incarnation_;     // From that response too; 0 if it has none.
+  std::size_t failed_attempts_ = 0;          // Since the last successful handshake.
+  std::string failures_;                     // The errors of the current round through addresses_.
+  bool was_rejected_ = false;                // Whether an attempt of that round was rejected.
+  DialError round_error_ = DialError::none;  // See OutboundHandlers::on_failure.
+  std::string connected_address_;            // The address of the last successful handshake.
+  StorageId expected_storage_id_;            // From the configuration.
+  StorageId peer_storage_id_;                // From the peer's HelloResponse.
+  Incarnation peer_incarnation_;             // From that response too; 0 if it has none.
 
   State state_ = State::backoff;
   bool draining_ = false;

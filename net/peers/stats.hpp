@@ -1,5 +1,6 @@
 #pragma once
 
+#include "core/dial_error.hpp"
 #include "core/types.hpp"
 #include "net/histogram.hpp"
 
@@ -42,10 +43,11 @@ struct LinkHealth {
   Duration rtt{};                       // The round-trip time, including both event loops.
   // How far the peer's wall clock is at least ahead of this server's; negative if it is behind.
   Duration clock_offset{};
-  bool shut_down = false;   // The peer's latest probe announced a clean shutdown.
-  bool rejected = false;    // `error` is a rejected handshake.
-  std::string error{};      // Why dialing the peer last failed; empty once it has succeeded.
-  Instant failing_since{};  // When `error` was last empty.
+  bool shut_down = false;  // The peer's latest probe announced a clean shutdown.
+  bool rejected = false;   // `error` is a rejected handshake.
+  std::string error{};     // Why dialing the peer last failed; empty once it has succeeded.
+  DialError error_code = DialError::none;
+  Instant failing_since{};                  // When `error` was last empty.
   std::optional<Instant> last_duplicate{};  // When two processes last ran as this member.
   LinkLosses losses{};
   Instant last_probe{};       // When the latest probe was sent.

@@ -152,6 +152,7 @@ void Stream::write(std::string& frames) {
           return;
         }
         if (error) {
+          self->io_error_ = error;
           return self->on_broken(describe_stream_error(error, true));
         }
         self->outgoing_.clear();
@@ -171,6 +172,7 @@ void Stream::read() {
           return;
         }
         if (error) {
+          self->io_error_ = error;
           return self->on_broken(describe_stream_error(error, self->decoder_.at_boundary()));
         }
         self->on_read(bytes);

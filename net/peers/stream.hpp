@@ -52,6 +52,9 @@ class Stream : public std::enable_shared_from_this<Stream> {
                      std::string host,
                      std::function<void(const tls::HandshakeResult&)> done);
 
+  // Returns the error of the read or write that broke the stream, if any.
+  const boost::system::error_code& io_error() const { return io_error_; }
+
   // Returns an error message if the peer's TLS certificate is not for the node `claimed`. Returns
   // an empty string if it is, if the connection does not use TLS, or if the certificates are
   // separate files, whose names are not node IDs.
@@ -99,6 +102,7 @@ class Stream : public std::enable_shared_from_this<Stream> {
   std::chrono::steady_clock::time_point reported_at_;  // Or when the incomplete frame began.
   std::string outgoing_;                               // The bytes of the write in progress.
   std::shared_ptr<Traffic> traffic_ = std::make_shared<Traffic>();
+  boost::system::error_code io_error_;
   bool closed_ = false;
 };
 

@@ -683,7 +683,7 @@ class RuleEvaluation {
           continue;
         }
         const bool stalls_in_handshake =
-            peer->error.ends_with("TLS handshake timeout") &&
+            peer->error_code == DialError::tls_timeout &&
             silence_while_running_us(*receiver, *sender) >= threshold::silence_us;
         // A link that cannot be opened at all is partitioned, whatever it lost before.
         const bool is_black_hole =
@@ -730,6 +730,7 @@ class RuleEvaluation {
     BrokenLinks blocked;
     BrokenLinks rejected;
     std::string rejection;
+    bool is_about_certificate = false;
     std::string sample;
     std::int64_t longest_us = 0;
     bool is_one_way = true;
@@ -751,6 +752,8 @@ class RuleEvaluation {
         if (forward->rejected || backward->rejected) {
           rejected.emplace(from, to);
           rejection = forward->rejected ? forward->error : backward->error;
+          is_about_certificate = forward->error_code == DialError::certificate ||
+                                 backward->error_code == DialError::certificate;
         } else {
           blocked.emplace(from, to);
           // The two directions of a full partition do not reach the threshold at the same time.
@@ -764,7 +767,7 @@ class RuleEvaluation {
       }
     }
     if (!rejected.empty()) {
-      add_rejection(rejected, rejection, longest_us);
+      add_rejection(rejected, rejection, is_about_certificate, longest_us);
     }
     if (!blocked.empty()) {
       add({.cause = CauseCode::network_partition,
@@ -783,10 +786,12 @@ class RuleEvaluation {
     }
   }
 
-  void add_rejection(const BrokenLinks& links, const std::string& error, std::int64_t duration_us) {
+  void add_rejection(const BrokenLinks& links,
+                     const std::string& error,
+                     bool is_about_certificate,
+                     std::int64_t duration_us) {
     const std::vector<std::string> members = partitioned_members(links);
-    add({.cause = error.find("certificate") != std::string::npos ? CauseCode::peer_certificate
-                                                                 : CauseCode::peer_unreachable,
+    add({.cause = is_about_certificate ? CauseCode::peer_certificate : CauseCode::peer_unreachable,
          .severity = Severity::critical,
          .members = members,
          .explanation = fmt::format("Peer connections of {} are rejected: {}.",
@@ -807,6 +812,7 @@ class RuleEvaluation {
       std::int64_t us = 0;
       bool shut_down = false;
       std::string error;
+      DialError error_code = DialError::none;
     };
 
     std::map<std::string, Silence> silences;
@@ -820,6 +826,7 @@ class RuleEvaluation {
           silence.observers.insert(id);
           silence.shut_down = silence.shut_down || peer.shut_down;
           silence.error = peer.error;
+          silence.error_code = peer.error_code;
         }
       }
     }
@@ -841,7 +848,7 @@ class RuleEvaluation {
       std::string advice = silence.shut_down
                                ? "Start the member again, or remove it from the cluster."
                                : "Check the member's process, its network and the end of its log.";
-      if (silence.error.ends_with("refused")) {
+      if (silence.error_code == DialError::refused) {
         advice += " If it exits or cannot start, its log says why.";
       }
       add({.cause = CauseCode::peer_unreachable,

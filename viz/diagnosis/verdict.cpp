@@ -163,7 +163,7 @@ class Testimony {
  private:
   // A firewall refuses connections too, but then the peer shows later signs of life.
   bool has_exited(const health::PeerMetrics& peer, const MemberReport& by) const {
-    if (!is_lost(peer, by) || !peer.error.ends_with("refused")) {
+    if (!is_lost(peer, by) || peer.error_code != DialError::refused) {
       return false;
     }
     const std::int64_t contact_us = by.observed_us - peer.silent_us;

@@ -143,19 +143,15 @@ std::optional<Body> interpret(const Transfer& transfer, Observation&) {
 // ---- Connections, membership, log and clients ----
 
 std::optional<Body> interpret(const PeerConnection& link, Observation&) {
-  const auto error_contains = [&](std::string_view needle) {
-    return link.error.find(needle) != std::string_view::npos;
-  };
   if (link.state == "refused") {
     return Alive{};  // The peer responds but does not belong to this cluster.
   }
   Connection connection{.peer = link.peer, .up = link.state == "up"};
-  if (error_contains("refused")) {
+  if (link.error == DialError::refused) {
     connection.loss = Connection::Loss::refused;
-  } else if (error_contains("End of file") || error_contains("reset")) {
+  } else if (link.error == DialError::reset) {
     connection.loss = Connection::Loss::reset;
-  } else if (error_contains("silent") || error_contains("timed out") ||
-             error_contains("unreachable")) {
+  } else if (link.error == DialError::unreachable) {
     connection.loss = Connection::Loss::timeout;
   }
   return connection;

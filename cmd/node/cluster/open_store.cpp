@@ -155,7 +155,7 @@ class Opener {
 
   peers::Callbacks listener_callbacks() {
     return {.on_message = [](const raft::ReceivedMessage&) {},
-            .on_link = [](const NodeId&, peers::LinkState, const std::string&) {},
+            .on_link = [](const NodeId&, peers::LinkState, DialError, const std::string&) {},
             .on_drop = [](const raft::Message&, const std::string&) {},
             .on_fault = {},
             .on_unknown_dialer =

@@ -453,6 +453,7 @@ void HealthReporter::add_peers(const Inputs& inputs, health::MemberReport& repor
                              .shut_down = link.shut_down,
                              .rejected = link.rejected,
                              .error = link.error,
+                             .error_code = link.error_code,
                              .error_us = cannot_connect ? (now - link.failing_since).count() : 0,
                              .lost = (cannot_connect && link.last_contact <= link.failing_since) ||
                                      (expects_responses && !member.reachable),

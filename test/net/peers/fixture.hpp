@@ -71,7 +71,10 @@ struct TestPeer {
                      },
                  .on_arriving = [this](const NodeId& peer) { arriving_from = peer; },
                  .on_link =
-                     [this](const NodeId& peer, peers::LinkState state, const std::string& reason) {
+                     [this](const NodeId& peer,
+                            peers::LinkState state,
+                            DialError,
+                            const std::string& reason) {
                        link_events.push_back(peer.text + " " + std::string(peers::name_of(state)) +
                                              (reason.empty() ? "" : ": " + reason));
                      },

@@ -36,7 +36,7 @@ struct NetworkThreadFixture {
                   CHECK(std::this_thread::get_id() == owner);
                   received.push_back(incoming.message.id.number);
                 },
-            .on_link = [](const NodeId&, LinkState, const std::string&) {},
+            .on_link = [](const NodeId&, LinkState, DialError, const std::string&) {},
             .on_drop = [this](const raft::Message&, const std::string&) { ++dropped; },
             .on_fault = [](const event::Body&) {},
             .on_handshake = [](const raft::PeerHandshake&) {}};

@@ -51,13 +51,13 @@ void LinkMonitor::poll_link(Node& local, Node& peer, bool is_partitioned, Link& 
   } else if (!link.up && !is_partitioned) {
     dial(local, peer, link);
   } else if (!link.up && partitioned_for > connect_timeout) {
-    report_unreachable(local, peer, "connection timeout", link);
+    report_unreachable(local, peer, DialError::other, link);
   }
 }
 
 void LinkMonitor::dial(Node& local, Node& peer, Link& link) {
   if (!peer.running()) {
-    report_unreachable(local, peer, "Connection refused", link);
+    report_unreachable(local, peer, DialError::refused, link);
   } else if (!peer.paused() && !local.paused()) {
     link.up = true;
     link.error_reported = false;
@@ -66,10 +66,11 @@ void LinkMonitor::dial(Node& local, Node& peer, Link& link) {
   }
 }
 
-void LinkMonitor::report_unreachable(Node& local, const Node& peer, const char* error, Link& link) {
+void LinkMonitor::report_unreachable(Node& local, const Node& peer, DialError error, Link& link) {
   if (!std::exchange(link.error_reported, true)) {
-    local.step(replica::ExternalEvent{
-        event::PeerConnection{.peer = peer.id(), .state = "unreachable", .error = error}});
+    const char* text = error == DialError::refused ? "Connection refused" : "connection timeout";
+    local.step(replica::ExternalEvent{event::PeerConnection{
+        .peer = peer.id(), .state = "unreachable", .error = text, .error_code = error}});
   }
 }
 

@@ -36,7 +36,7 @@ class LinkMonitor {
   void poll();
   void poll_link(Node& local, Node& peer, bool is_partitioned, Link& link);
   void dial(Node& local, Node& peer, Link& link);
-  static void report_unreachable(Node& local, const Node& peer, const char* error, Link& link);
+  static void report_unreachable(Node& local, const Node& peer, DialError error, Link& link);
 
   Cluster& cluster_;
   std::vector<Link> links_;  // Indexed by local * number of servers + peer.

@@ -132,6 +132,7 @@ class ObservedCluster {
       if (peer.running()) {
         link = {.last_contact = time, .last_reply = time};
       } else if (std::exchange(link.error, "Connection refused").empty()) {
+        link.error_code = DialError::refused;
         link.failing_since = time;
       }
     }

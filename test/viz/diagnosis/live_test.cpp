@@ -157,6 +157,7 @@ TEST_CASE_FIXTURE(ThreeReports, "a certificate problem is not blamed on the netw
   for (health::PeerMetrics& peer : c.peers) {
     peer.rejected = true;
     peer.error = "the certificate is not trusted";
+    peer.error_code = DialError::certificate;
   }
   CHECK(causes() == "peer-certificate c");
 }
@@ -335,7 +336,10 @@ TEST_CASE_FIXTURE(ThreeReports, "a silent link is a black hole only if connectio
   CHECK(worst().explanation.find("MTU") != std::string::npos);
   a.peers[1].error = "c:1: connection timeout";
   CHECK(causes() == "network-partition a c");
-  a.peers[1] = {.id = "c", .silent_us = 4 * one_second, .error = "c:1: TLS handshake timeout"};
+  a.peers[1] = {.id = "c",
+                .silent_us = 4 * one_second,
+                .error = "c:1: TLS handshake timeout",
+                .error_code = DialError::tls_timeout};
   CHECK(causes() == "lossy-link a c");
 }
 
@@ -401,7 +405,11 @@ TEST_CASE_FIXTURE(ThreeReports, "a leader must have the highest term, have a quo
 
 TEST_CASE_FIXTURE(ThreeReports,
                   "refused connections mean an exit unless the member has run since") {
-  a.peers[1] = {.id = "c", .silent_us = 100'000, .error = "c:1: Connection refused", .lost = true};
+  a.peers[1] = {.id = "c",
+                .silent_us = 100'000,
+                .error = "c:1: Connection refused",
+                .error_code = DialError::refused,
+                .lost = true};
   b.peers[1].rtt_us.reset();
   c.observed_us = -500'000;
   CHECK(headline_of({a, b, c}) == "c is down. a is the leader.");
@@ -457,10 +465,23 @@ TEST_CASE_FIXTURE(ThreeReports, "the member table has no values from an expired 
   CHECK(member.at("role") == "");
 }
 
+TEST_CASE_FIXTURE(ThreeReports, "the text of a dial error counts only in a report without a code") {
+  const auto parsed_code = [&](DialError sent) {
+    a.peers[0].error = "b:1: Connection refused";
+    a.peers[0].error_code = sent;
+    const boost::json::value json = boost::json::parse(health::encode_report(a));
+    return health::parse_report(json.as_object()).value().peers.at(0).error_code;
+  };
+  CHECK(parsed_code(DialError::tls_timeout) == DialError::tls_timeout);
+  CHECK(parsed_code(DialError::other) == DialError::other);
+  CHECK(parsed_code(DialError::none) == DialError::refused);
+}
+
 TEST_CASE_FIXTURE(ThreeReports, "a member that all others refuse does not declare them down") {
   c.leader = "";
   for (health::PeerMetrics& peer : c.peers) {
     peer.error = "Connection refused";
+    peer.error_code = DialError::refused;
     peer.lost = true;
   }
   CHECK(headline_of({c}) == "a and b are unreachable. c has no leader.");

@@ -250,7 +250,10 @@ export class ClusterModel {
         return;
       case "peer.conn": {
         const peer = this.nodes.get(asString(d["peer"]));
-        if (peer && /refused/i.test(asString(d["error"]))) peer.gone = true;
+        // Release 75998533 sends only the operating system's message.
+        const isRefused = "error_code" in d ? d["error_code"] === "refused"
+          : /refused/i.test(asString(d["error"]));
+        if (peer && isRefused) peer.gone = true;
         return;
       }
       case "config.change": return this.#applyConfig(d);

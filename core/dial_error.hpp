@@ -1,0 +1,27 @@
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+namespace graftd {
+
+// Why a member cannot connect to a peer. Health reports and `peer.conn` events carry its name as
+// `error_code`, beside the text for the operator.
+enum class DialError : std::uint8_t {
+  none,
+  refused,      // Nothing listens at the address, or a firewall rejects the connection.
+  reset,        // The peer reset the connection.
+  unreachable,  // The network is unreachable, or the kernel gave up on the connection.
+  tls_timeout,  // TCP connected, but the TLS handshake did not finish.
+  certificate,  // The handshake failed because of a certificate.
+  other,
+};
+
+// Returns the value of `error_code`, such as "tls-timeout". It is empty for DialError::none.
+std::string_view dial_error_code(DialError error);
+
+// The inverse of dial_error_code(); an unknown `code` is DialError::other. Release 75998533 sends
+// no code, so an empty one is derived from `text`, as that release words it.
+DialError parse_dial_error(std::string_view code, std::string_view text);
+
+}  // namespace graftd
