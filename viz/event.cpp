@@ -134,7 +134,7 @@ Body parse_stop(const Details& details) {
               .error = get_text(details, "error", text_bytes_max)};
 }
 
-Body parse_log(const Details& details) { return LogMessage{get_name(details, "msg")}; }
+Body parse_log(const Details& details) { return LogMessage{get_name(details, "code")}; }
 
 Body parse_stall(const Details& details) { return Stall{get_duration_us(details, "us")}; }
 

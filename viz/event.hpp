@@ -75,7 +75,7 @@ struct Stop {
 
 // A `log` event: a line of the node's operator log.
 struct LogMessage {
-  std::string text;
+  std::string code;  // Empty for most lines.
 };
 
 // A `node.stall` event: the process has resumed after a pause.

@@ -371,10 +371,13 @@ peers::Callbacks RunningNode::peer_callbacks() {
           .on_fault =
               [this](event::Body body) {
                 if (const auto* begin = std::get_if<event::FaultBegin>(&body)) {
-                  logging::log_warning("fault injected",
-                                       {{"kind", begin->kind}, {"id", begin->id}});
+                  logging::log_at(logging::Level::warn,
+                                  logging::explained("fault injected",
+                                                     {{"kind", begin->kind}, {"id", begin->id}}));
                 } else if (const auto* end = std::get_if<event::FaultEnd>(&body)) {
-                  logging::log_warning("fault ended", {{"kind", end->kind}, {"id", end->id}});
+                  logging::log_at(
+                      logging::Level::warn,
+                      logging::explained("fault ended", {{"kind", end->kind}, {"id", end->id}}));
                 }
                 emit(std::move(body));
                 report_change_soon();
@@ -479,8 +482,8 @@ void RunningNode::report_health(const kv::StatusResponse& status, Timestamps now
   });
   for (const auto& [peer, link] : links) {
     if (const auto ahead = link.clock_offset / std::chrono::seconds(1); ahead > 0) {
-      logging::log_persistent_warning("peer clock is ahead",
-                                      {{"peer", peer.text}, {"ahead", fmt::format("{}s", ahead)}});
+      logging::log_persistent_warning(logging::explained(
+          "peer clock is ahead", {{"peer", peer.text}, {"ahead", fmt::format("{}s", ahead)}}));
     }
   }
   report_ =
@@ -660,7 +663,7 @@ http::Response RunningNode::damage_value(const std::string& key) {
   } else {
     return http::json_error(400, "bad_request", "this node has no such key, or its value is empty");
   }
-  logging::log_warning("fault injected", {{"kind", "damage"}});
+  logging::log_at(logging::Level::warn, logging::explained("fault injected", {{"kind", "damage"}}));
   scrubber_.hurry();
   return http::json_response(
       200, place.file != nullptr ? R"({"damaged":"disk"})" : R"({"damaged":"memory"})");

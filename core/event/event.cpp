@@ -89,7 +89,7 @@ Descriptor describe(const LogLine& event) {
 }
 
 void write_fields(FieldWriter& out, const LogLine& event) {
-  out.text("msg", event.message).pairs("kv", event.fields);
+  out.text("msg", event.message).text("code", event.code).pairs("kv", event.fields);
 }
 
 Descriptor describe(const TimerFire& event) {

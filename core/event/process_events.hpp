@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -92,12 +93,20 @@ struct TraceGap {
   std::string reason;
 };
 
+// The stable codes of the log lines that programs act on.
+namespace log_codes {
+constexpr std::string_view damaged = "damaged";  // The member's state is damaged or was outvoted.
+constexpr std::string_view repaired = "repaired";
+constexpr std::string_view clock_ahead = "clock-ahead";
+}  // namespace log_codes
+
 // Event `log`: a human-readable log message.
 struct LogLine {
   std::string level;   // The severity: trace, debug, info, warn or error.
   std::string module;  // The emitting component, for example "raft" or "store".
   std::string message;
   std::vector<std::pair<std::string, std::string>> fields;  // Details, as names and values.
+  std::string_view code{};                                  // One of log_codes, or empty.
 };
 
 }  // namespace graftd::event

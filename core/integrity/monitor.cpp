@@ -60,7 +60,8 @@ void Monitor::save(raft::StepContext& ctx) const {
 void Monitor::log(raft::StepContext& ctx,
                   std::string level,
                   std::string message,
-                  std::string hint) {
+                  std::string hint,
+                  std::string_view code) {
   recorder_.record(ctx,
                    event::LogLine{std::move(level),
                                   "integrity",
@@ -68,7 +69,8 @@ void Monitor::log(raft::StepContext& ctx,
                                   {{"member", self_.text},
                                    {"error", record_.incident.description},
                                    {"detail", record_.incident.exposure},
-                                   {"hint", std::move(hint)}}});
+                                   {"hint", std::move(hint)}},
+                                  code});
 }
 
 // ---- The condition of this member ----
@@ -129,7 +131,8 @@ void Monitor::on_fault(raft::StepContext& ctx, Fault fault, const std::string& d
   log(ctx,
       "error",
       fault == Fault::outvoted ? "state differs from the majority" : "found damaged data",
-      "");
+      "",
+      event::log_codes::damaged);
 }
 
 // Whatever the process has cached from an outvoted state is wrong too, so it starts again.
@@ -192,7 +195,7 @@ void Monitor::advance(raft::StepContext& ctx, bool has_alarm) {
     record_.incident.repaired_at = std::max(ctx.now.wall, WallInstant(Duration(1)));  // Never 0.
     ++record_.repairs;
     save(ctx);
-    log(ctx, "warn", "repaired this member", "");
+    log(ctx, "warn", "repaired this member", "", event::log_codes::repaired);
   }
   using enum raft::Raft::Takeover;
   raft_.set_takeover(!may_serve() ? never : is_leader_wrong_ ? with_low_space : with_enough_space);

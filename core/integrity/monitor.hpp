@@ -145,7 +145,11 @@ class Monitor {
   void track_dispute(raft::StepContext& ctx);
   void send(raft::StepContext& ctx, const NodeId& to, const Check& check);
   void save(raft::StepContext& ctx) const;
-  void log(raft::StepContext& ctx, std::string level, std::string message, std::string hint);
+  void log(raft::StepContext& ctx,
+           std::string level,
+           std::string message,
+           std::string hint,
+           std::string_view code = {});
 
   const NodeId self_;
   const Duration interval_;

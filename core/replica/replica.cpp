@@ -628,7 +628,8 @@ void Replica::Impl::warn_clock_skew(StepContext& ctx, const raft::Message& messa
                                    .message = "peer clock is ahead; events may be misordered",
                                    .fields = {{"peer", message.from.text},
                                               {"ahead", std::to_string(ahead_us / 1'000'000) + "s"},
-                                              {"hint", "synchronize both clocks with NTP"}}});
+                                              {"hint", "synchronize both clocks with NTP"}},
+                                   .code = event::log_codes::clock_ahead});
 }
 
 // ---- Damage ----

@@ -43,8 +43,11 @@ std::optional<Body> interpret(const Stop& stop, Observation&) {
 }
 
 std::optional<Body> interpret(const LogMessage& message, Observation& obs) {
-  const std::optional<Fault> fault = parse_fault_message(message.text, obs.member);
-  return fault ? Body(*fault) : Alive{};
+  if (message.code != "damaged" && message.code != "repaired") {
+    return Alive{};
+  }
+  const bool is_active = message.code == "damaged";
+  return Fault{is_active, "damage of " + obs.member, "damage", "", {obs.member}};
 }
 
 std::optional<Body> interpret(const Gap& gap, Observation&) {

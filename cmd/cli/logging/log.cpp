@@ -129,13 +129,17 @@ void log_unfiltered(const std::string& text, const Fields& fields) {
 }
 
 void log_persistent_warning(const std::string& text, const Fields& fields) {
+  log_persistent_warning(Message{text, fields});
+}
+
+void log_persistent_warning(const Message& message) {
   static std::mutex mutex;
   static Deduplicator deduplicator;
   const std::lock_guard lock(mutex);
-  if (deduplicator.is_new(format_message(Message{text, fields}))) {
-    log_warning(text, fields);
+  if (deduplicator.is_new(format_message(message))) {
+    log_at(Level::warn, message);
   } else {
-    recurring_warnings().add(Message{text, fields}, monotonic_now());
+    recurring_warnings().add(message, monotonic_now());
   }
 }
 

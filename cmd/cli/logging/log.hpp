@@ -52,6 +52,7 @@ void log_unfiltered(const std::string& text, const Fields& fields = {});
 
 // Logs a warning about a lasting problem. A line with the same text and fields is logged at most
 // once in ten minutes, so the caller may report the problem repeatedly. Thread-safe.
+void log_persistent_warning(const Message& message);
 void log_persistent_warning(const std::string& text, const Fields& fields = {});
 
 // Returns a callback for libraries that report free-form strings. Each call logs the constant

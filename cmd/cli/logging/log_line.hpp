@@ -48,7 +48,15 @@ using Fields = std::vector<Field>;
 struct Message {
   std::string text;
   Fields fields{};
+  // True if the warning needs no finding of its own when it recurs: another finding measures the
+  // same problem, or it describes what the operator chose.
+  bool is_explained = false;
 };
+
+// Returns a message with Message::is_explained set.
+inline Message explained(std::string text, Fields fields = {}) {
+  return {.text = std::move(text), .fields = std::move(fields), .is_explained = true};
+}
 
 // Returns `text key=value key="two words"`, or for JSON the members `"msg":"text","key":"value"`
 // without braces. Fields with an empty value are omitted. Control characters in values are escaped,

@@ -77,7 +77,7 @@ void OperatorLog::handle(const event::RoleChange& change, const event::Event& ev
   } else if (change.from == "leader") {
     leader_contact_at_ = event.time.mono;
     const std::optional<NodeId> successor = std::exchange(successor_, std::nullopt);
-    logging::Message message{"stepped down as leader"};
+    logging::Message message = logging::explained("stepped down as leader");
     if (successor) {
       message.fields.emplace_back("reason", "transfer");
       message.fields.emplace_back("successor", successor->text);
@@ -155,6 +155,7 @@ void OperatorLog::handle(const event::LogLine& line, const event::Event& event) 
     return;
   }
   logging::Message message{line.message};
+  message.is_explained = line.code == event::log_codes::clock_ahead;
   for (const auto& [key, value] : line.fields) {
     message.fields.emplace_back(key, value);
   }
@@ -247,6 +248,7 @@ void OperatorLog::log_peer_loss(const NodeId& id,
   message.fields.insert(message.fields.begin(), logging::Field("peer", id.text));
   if (peer.is_flapping) {
     message.fields.emplace_back("flapping", "true");
+    message.is_explained = false;
   }
   limiter_.submit("peer " + id.text, logging::Level::warn, std::move(message), now, dedup_key);
 }
@@ -270,9 +272,10 @@ void OperatorLog::check_peer_links(Instant now) {
       continue;
     }
     peer.loss_logged = true;
-    const logging::Message message{
+    // A peer's planned restarts also break its connections, so only flapping needs a finding.
+    const logging::Message message = logging::explained(
         peer.was_connected ? "lost connection to peer" : "cannot connect to peer",
-        {{"error", peer.error}}};
+        {{"error", peer.error}});
     log_peer_loss(id, peer, message, now);
   }
 }
@@ -310,7 +313,7 @@ void OperatorLog::check_absent_members(const std::vector<kv::MemberStatus>& memb
       due = now + repeat_interval;
       limiter_.submit("absent " + name,
                       logging::Level::warn,
-                      logging::Message{text, {{"peer", name}, field}},
+                      logging::explained(text, {{"peer", name}, field}),
                       now);
     }
     absences_[name] = due;
@@ -361,10 +364,10 @@ logging::Message OperatorLog::no_leader_message(Duration duration) const {
       unreachable.push_back(voter);
     }
   }
-  return logging::Message{"no leader; writes are unavailable on this node",
-                          {{"duration", duration_field(duration)},
-                           {"quorum", fmt::format("{}/{}", voters.size() / 2 + 1, voters.size())},
-                           {"unreachable", nodes_field(unreachable)}}};
+  return logging::explained("no leader; writes are unavailable on this node",
+                            {{"duration", duration_field(duration)},
+                             {"quorum", fmt::format("{}/{}", voters.size() / 2 + 1, voters.size())},
+                             {"unreachable", nodes_field(unreachable)}});
 }
 
 // A stall is logged only once, because a node can run indefinitely without a receiver for its
@@ -392,8 +395,8 @@ void OperatorLog::check_disk(const StatusSample& sample, Instant now) {
     stalled_write_logged_at_ = now;
     limiter_.submit("disk",
                     logging::Level::warn,
-                    logging::Message{"disk write is stalled",
-                                     {{"duration", duration_field(now - *sample.writing_since)}}},
+                    logging::explained("disk write is stalled",
+                                       {{"duration", duration_field(now - *sample.writing_since)}}),
                     now);
   }
   if (slow_writes_ == 0 || !is_due(slow_writes_logged_at_, now)) {
@@ -401,12 +404,12 @@ void OperatorLog::check_disk(const StatusSample& sample, Instant now) {
   }
   slow_writes_logged_at_ = now;
   const std::size_t count = std::exchange(slow_writes_, 0);
-  const logging::Message message{
-      "slow disk writes",
-      {{"count", count},
-       {"threshold", duration_field(thresholds_.slow_write)},
-       {"slowest", duration_field(std::exchange(slowest_write_, Duration{}))},
-       {"hint", "measure the disk with `graftd node check`"}}};
+  const logging::Message message =
+      logging::explained("slow disk writes",
+                         {{"count", count},
+                          {"threshold", duration_field(thresholds_.slow_write)},
+                          {"slowest", duration_field(std::exchange(slowest_write_, Duration{}))},
+                          {"hint", "measure the disk with `graftd node check`"}});
   limiter_.submit("slow disk", logging::Level::warn, message, now);
 }
 

@@ -8,7 +8,6 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <array>
 #include <chrono>
 #include <cmath>
 #include <cstddef>
@@ -28,20 +27,6 @@ constexpr Duration fault_memory = std::chrono::seconds(4);
 constexpr std::size_t backlog_samples_max = 3600;
 // A leader that was just elected or resumed has this long to collect responses.
 constexpr Duration first_responses_time = std::chrono::milliseconds(500);
-
-// The beginnings of the warnings that need no finding of their own: another finding measures the
-// same problem, or they describe what the operator chose.
-constexpr std::array explained_warnings = {"audit: ",
-                                           "authentication ",
-                                           "disk write is stalled",
-                                           "fault ",
-                                           "member has never joined",
-                                           "no leader; ",
-                                           "peer clock ",
-                                           "peer is still unreachable",
-                                           "slow disk writes",
-                                           "slow request",
-                                           "stepped down as leader"};
 
 // Returns the part of `total` that falls into the latency window, and advances the window.
 LatencyCounts advance_window(std::deque<LatencyCounts>& earlier, const LatencyCounts& total) {
@@ -116,13 +101,7 @@ void add_failures(const net::Activity::Outliers& outliers, health::MemberReport&
 void add_warnings(const HealthReporter::Inputs& inputs, health::MemberReport& report) {
   for (const auto& [latest, duration] : inputs.warnings) {
     const std::string& text = latest.text;
-    // A peer's planned restarts also break its connections.
-    const bool is_single_loss =
-        text.ends_with(" to peer") &&
-        std::ranges::count(latest.fields, "flapping", &logging::Field::key) == 0;
-    if (!is_single_loss &&
-        std::ranges::none_of(explained_warnings,
-                             [&](auto start) { return text.starts_with(start); }) &&
+    if (!latest.is_explained &&
         std::ranges::count(report.warnings, text, &health::RepeatedWarning::message) == 0) {
       report.warnings.push_back(
           {text, duration.count(), logging::format_message(latest).erase(0, text.size() + 1)});

@@ -43,7 +43,7 @@ void log_slow_request(const net::RequestRecord& record, std::uint64_t suppressed
   if (suppressed > 0) {
     fields.emplace_back("suppressed", suppressed);
   }
-  logging::log_warning("slow request", fields);
+  logging::log_at(logging::Level::warn, logging::explained("slow request", fields));
 }
 
 void log_access(const net::RequestRecord& record) {

@@ -107,8 +107,9 @@ void AuthStateUpdater::warn_if_insecure() const {
   const bool auth_enabled = service_.current_state()->state.auth_enabled;
   if (auth_enabled) {
     if (!options_.authenticates_peers()) {
-      logging::log_persistent_warning("authentication can be bypassed through the peer port",
-                                      {{"hint", peer_port_hint(options_)}});
+      logging::log_persistent_warning(
+          logging::explained("authentication can be bypassed through the peer port",
+                             {{"hint", peer_port_hint(options_)}}));
     }
     return;
   }
@@ -120,13 +121,13 @@ void AuthStateUpdater::warn_if_insecure() const {
       !is_open ? "enable it with `graftd client -certs DIR/admin token new admin -role admin`"
                : "enable it with `etcdctl user add root` and `etcdctl auth enable`";
   if (requires_tls && (!is_open || options_.requires_client_certificate())) {
-    logging::log_persistent_warning(
+    logging::log_persistent_warning(logging::explained(
         "authentication is disabled; every client with a certificate from the CA has full access",
-        {{"hint", hint}});
+        {{"hint", hint}}));
   } else {
-    logging::log_persistent_warning(
+    logging::log_persistent_warning(logging::explained(
         "authentication is disabled; every client that can connect has full access",
-        {{"hint", hint}});
+        {{"hint", hint}}));
   }
 }
 
@@ -143,12 +144,12 @@ event::LogLine log_audit_record(const auth::AuditRecord& record) {
                                  {"why", record.denial_reason},
                                  {"count", std::to_string(record.count)}}};
   logging::log_at(is_allowed ? logging::Level::info : logging::Level::warn,
-                  logging::Message{line.message,
-                                   {{"who", record.user},
-                                    {"from", record.remote_address},
-                                    {"what", record.action},
-                                    {"why", record.denial_reason},
-                                    {"count", count}}});
+                  logging::explained(line.message,
+                                     {{"who", record.user},
+                                      {"from", record.remote_address},
+                                      {"what", record.action},
+                                      {"why", record.denial_reason},
+                                      {"count", count}}));
   return line;
 }
 

@@ -101,6 +101,15 @@ TEST_CASE_FIXTURE(ReportingNode,
   CHECK(tick().limits.at(0).growth_per_minute == 5400);
 }
 
+TEST_CASE_FIXTURE(ReportingNode, "a recurring warning that is explained is not reported") {
+  for (int minute = 0; minute < 3; ++minute) {
+    warnings.add(logging::explained("never seen before"), now);
+    now += std::chrono::minutes(1);
+  }
+  REQUIRE(warnings.list(now).size() == 1);
+  CHECK(tick().warnings.empty());
+}
+
 TEST_CASE_FIXTURE(ReportingNode, "any warning is reported while it recurs, but a burst is not") {
   for (int minute = 0; minute < 3; ++minute) {
     CHECK(tick().warnings.empty());
