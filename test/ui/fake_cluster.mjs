@@ -142,7 +142,7 @@ export class FakeCluster {
       `${up} of ${this.names.length} up`, `${this.index} committed`];
     if (this.state.faults.length > 0) parts.push(`${this.state.faults[0].kind} active`);
     const level = this.leader ? (up === this.names.length ? "ok" : "warn") : "bad";
-    this.state.verdict = { level, text: parts.join(" · ") };
+    this.state.verdict = { level, text: parts.join(" · "), progress: parts[2] };
     this.state.leader = this.leader;
     this.state.term = this.term;
   }

@@ -77,8 +77,13 @@ class HealthSummary {
       text.pop_back();
     }
     text += std::string(separator) + format_up_count() + std::string(separator);
-    text += fmt::format("{} committed", max_over_nodes(view_, &NodeState::commit_index));
+    text += progress();
     return text + format_faults();
+  }
+
+  // Returns the part of text() that changes with every write.
+  std::string progress() const {
+    return fmt::format("{} committed", max_over_nodes(view_, &NodeState::commit_index));
   }
 
  private:
@@ -182,7 +187,8 @@ json::object health_object(const ClusterView& view,
                            const timeline::Timeline* timeline) {
   const HealthSummary summary(view, timeline, now_us);
   json::object health{{"level", timeline == nullptr ? "warn" : name_of(timeline->now.level)},
-                      {"text", string_value(timeline == nullptr ? "" : summary.text())}};
+                      {"text", string_value(timeline == nullptr ? "" : summary.text())},
+                      {"progress", string_value(summary.progress())}};
   json::object nodes;
   for (const auto& [name, node] : view.nodes()) {
     nodes[to_valid_utf8(name)] = node_json(node, summary.liveness(name, node));

@@ -44,7 +44,10 @@ const BAD_DOTS = ["log.truncate", "node.stop", "check.violation"];
  * @typedef {{from: number, to: number, fromN: number, toN: number}} Interval
  */
 /** @typedef {Interval & {lane: number, term: number, role: string, alive: boolean}} Bar */
-/** @typedef {{lane: number, at: number, n: number, label: string, bad: boolean}} Dot */
+/**
+ * @typedef {{lane: number, at: number, n: number, label: string, bad: boolean,
+ *   elected: boolean}} Dot
+ */
 /** @typedef {Interval & {id: string, node: string, text: string}} Band */
 /**
  * @typedef {object} Scene
@@ -201,7 +204,7 @@ class SceneBuilder {
     const label = (this.entry && detailOf(type, d)) ?? labelOf(event, type, d);
     if (label === null) return;
     this.scene.dots.push({ lane, at: event.at, n: event.n, label: label.slice(0, 40),
-      bad: BAD_DOTS.includes(type) });
+      bad: BAD_DOTS.includes(type), elected: type === "role.change" && role === "leader" });
   }
 
   /**

@@ -16,10 +16,12 @@ const NAMES_MAX = 16;
 /** A group of similar events, displayed in the row of the first one. */
 export class RepeatGroup {
   /** @param {ClusterEvent} event The first event of the group. */
-  constructor({ n, at }) {
+  constructor({ n, at, type, d = {} }) {
     this.n = n;
     this.at = at;
     this.count = 0;
+    /** For timers: the name. Their text is not shown, because its elapsed time varies. */
+    this.timer = type === "timer.fire" ? asString(d["timer"]) : "";
     /** For dropped messages: the sender, the recipients, and whether all were heartbeats. */
     this.from = "";
     /** @type {string[]} */
@@ -46,7 +48,8 @@ export class RepeatGroup {
    * @param {number} others The number of nodes other than the sender.
    */
   describe(text, others) {
-    if (this.from === "") return `${this.count} × ${withoutTime(text)}`;
+    if (this.timer !== "") return `${this.count} × ${this.timer} timer fires`;
+    if (this.from === "") return `${this.count} × ${text}`;
     const subject =
       `${this.count} ${this.allHeartbeats ? "heartbeats from" : "messages from"} ${this.from}`;
     return this.to.length >= Math.max(others, 1) ? `${subject} reach no peer`
@@ -55,20 +58,13 @@ export class RepeatGroup {
 }
 
 /**
- * Removes the elapsed time from a timer event's text, because it differs every time.
- * @param {string} text
- */
-function withoutTime(text) {
-  return text.replace(/ timer fires after .*/, " timer fires");
-}
-
-/**
  * Returns a string that is equal for events that belong in the same group.
  * @param {ClusterEvent} event
  */
 function groupKey({ type, node, text = "", d = {} }) {
   if (type === "msg.drop") return `${node} loses of ${d["from"]}: ${d["why"]}`;
-  return `${node} ${type === "timer.fire" ? withoutTime(text) : text}`;
+  if (type === "timer.fire") return `${node} timer ${d["timer"]}`;
+  return `${node} ${text}`;
 }
 
 export class RepeatGrouper {

@@ -165,8 +165,9 @@ function healthSummary(state, model) {
       node.alive === "up")
       .map(([name, node]) => `${name} still believes it leads term ${node.term}`);
     const healthy = up === all.length && stale.length === 0 && faults === "";
+    const progress = `${state.commit} committed`;
     return { level: healthy ? "ok" : "warn", text: [`${leader} leads term ${nodes[leader]?.term}`,
-      upCount, `${state.commit} committed`, ...stale, ...end].join(" · ") };
+      upCount, progress, ...stale, ...end].join(" · "), progress };
   }
   const voters = model.voters.length || all.length;
   if (up < Math.floor(voters / 2) + 1) {

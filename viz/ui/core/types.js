@@ -17,7 +17,10 @@
 
 /** @typedef {{id: string, kind: string, nodes?: string[], peer?: string, text?: string}} Fault */
 /** @typedef {{rule: string, text: string, n?: number}} Violation */
-/** @typedef {{level: string, text: string}} Verdict A one-line health summary. */
+/**
+ * @typedef {{level: string, text: string, progress?: string}} Verdict A one-line health summary.
+ *   `progress` is the part of `text` that changes with every write.
+ */
 
 /**
  * @typedef {object} Check The result of vizor's check of one Raft invariant.

@@ -96,7 +96,8 @@ export class StatusLineView extends HTMLElement {
     const summary = summaryOfChecks(checks);
     this.checks.hidden = checks.length === 0;
     setText(this.checks, `Checks: ${summary}`);
-    setAttribute(this.checks, "class", /violated/.test(summary) ? "chip chip-bad" : "chip");
+    const isViolated = checks.some((check) => checkStatus(check) === "violated");
+    setAttribute(this.checks, "class", isViolated ? "chip chip-bad" : "chip");
   }
 
   /**
@@ -106,7 +107,7 @@ export class StatusLineView extends HTMLElement {
    * @param {number} now
    */
   #announce(store, text, now) {
-    const parts = text.split(" · ").filter((part) => !part.includes("committed"));
+    const parts = text.split(" · ").filter((part) => part !== store.shownState?.verdict?.progress);
     const disconnected = store.phase.name === "lost" ? "disconnected from vizor" : "";
     const violations = (store.shownState?.violations ?? []).map((violation) =>
       sanitize(violation.text, 200));

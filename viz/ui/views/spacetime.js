@@ -339,7 +339,7 @@ export class SpaceTimeView extends HTMLElement {
     context.globalAlpha = 1;
     // Place the labels of new leaders first, because a label that would overlap another is dropped.
     const named = scene.dots.filter((dot) => dot.label !== "" && !faded(dot));
-    named.sort((a, b) => Number(/^leader/.test(b.label)) - Number(/^leader/.test(a.label)));
+    named.sort((a, b) => Number(b.elected) - Number(a.elected));
     for (const dot of named) {
       const [x, y] = [axis(dot.at, dot.n), lane(dot.lane)];
       labels.paint(dot.label, colorOf(dot), [[x, y - 13], [x, y + 13]]);
