@@ -135,7 +135,7 @@ Body parse_stop(const Details& details) {
               .error = get_text(details, "error", text_bytes_max)};
 }
 
-Body parse_log(const Details& details) { return LogMessage{get_name(details, "msg")}; }
+Body parse_log(const Details& details) { return LogMessage{get_name(details, "code")}; }
 
 Body parse_stall(const Details& details) { return Stall{get_duration_us(details, "us")}; }
 
@@ -269,9 +269,10 @@ Body parse_config_change(const Details& details) {
 }
 
 Body parse_connection(const Details& details) {
-  return PeerConnection{.peer = get_name(details, "peer"),
-                        .state = get_name(details, "state"),
-                        .error = get_text(details, "error", text_bytes_max)};
+  return PeerConnection{
+      .peer = get_name(details, "peer"),
+      .state = get_name(details, "state"),
+      .error = parse_dial_error(get_string(details, "error_code"), get_string(details, "error"))};
 }
 
 // Parses a message ID such as "node0.1.42" (sender, incarnation, number). The sender's name may

@@ -6,6 +6,7 @@
 #include "net/health/member_report.hpp"
 #include "net/http/served_by_header.hpp"
 #include "net/loop/clock.hpp"
+#include "net/service/errors.hpp"
 #include "viz/diagnosis/finding.hpp"
 #include "viz/diagnosis/verdict.hpp"
 
@@ -38,13 +39,21 @@ struct EndpointStatus {
   std::optional<health::MemberReport> report{};
   std::string id{};          // From the status or the member list; empty if unknown.
   bool is_left_out = false;  // The node was not asked, because it may not receive the credentials.
+  bool is_starting = false;
+  bool has_expired_certificate = false;
 };
 
 EndpointStatus parse_status(const HostPort& endpoint, const cli::HttpResult& result) {
   EndpointStatus node{.address = endpoint, .endpoint = to_string(endpoint)};
   if (!result.has_value() || !http::is_from_node(*result) || !is_success(*result)) {
     node.error = cli::describe_failure(endpoint, result);
-    node.is_left_out = result.has_error() && result.error().is_withheld;
+    if (result.has_error()) {
+      node.is_left_out = result.error().is_withheld;
+      node.has_expired_certificate =
+          result.error().certificate_problem == tls::CertificateProblem::remote_expired;
+    } else {
+      node.is_starting = service::is_starting_error(cli::error_message(*result));
+    }
     return node;
   }
   boost::system::error_code ec;
@@ -78,7 +87,7 @@ bool names_member(const viz::diagnosis::Finding& finding, const EndpointStatus& 
 void add_expired_certificates(std::vector<EndpointStatus>& nodes,
                               viz::diagnosis::Verdict& verdict) {
   for (EndpointStatus& node : nodes) {
-    if (node.error.find("its certificate has expired") == std::string::npos) {
+    if (!node.has_expired_certificate) {
       continue;
     }
     const std::string& name = node.id.empty() ? node.endpoint : node.id;
@@ -153,10 +162,11 @@ std::string format_findings(const std::vector<viz::diagnosis::Finding>& findings
 std::string_view format_problem(const EndpointStatus& node,
                                 const viz::diagnosis::Verdict& verdict) {
   using viz::diagnosis::Standing;
-  const Standing standing = verdict.members.contains(node.id) ? verdict.members.at(node.id)
-                            : node.error.empty()              ? Standing::serving
-                                                              : Standing::unreported;
-  if (node.error.find("this node is starting") != std::string::npos) {
+  Standing standing = node.error.empty() ? Standing::serving : Standing::unreported;
+  if (verdict.members.contains(node.id)) {
+    standing = verdict.members.at(node.id);
+  }
+  if (node.is_starting) {
     return "starting";
   }
   if (node.is_left_out && standing == Standing::unreported) {
@@ -208,10 +218,15 @@ std::string format_status_table(const cli::Streams& streams,
     row.push_back(format_quota(node));
     row.push_back(node.report ? node.report->version : "-");
     row.emplace_back(format_problem(node, verdict));
-    colors.push_back(!node.error.empty()   ? std::optional(cli::Color::red)
-                     : !row.back().empty() ? std::optional(cli::Color::yellow)
-                     : row[2] == "leader"  ? std::optional(cli::Color::green)
-                                           : std::nullopt);
+    std::optional<cli::Color> color;
+    if (!node.error.empty()) {
+      color = cli::Color::red;
+    } else if (!row.back().empty()) {
+      color = cli::Color::yellow;
+    } else if (row[2] == "leader") {
+      color = cli::Color::green;
+    }
+    colors.push_back(color);
     rows.push_back(std::move(row));
   }
   for (const auto& [id, standing] : verdict.members) {
@@ -371,7 +386,10 @@ int run_status(Context& context) {
   }
   context.streams.err << errors;
   const bool is_healthy = failed_count == 0 && !verdict.needs_action;
-  return failed_count == nodes.size() ? exit_unavailable : is_healthy ? 0 : exit_failure;
+  if (failed_count == nodes.size()) {
+    return exit_unavailable;
+  }
+  return is_healthy ? 0 : exit_failure;
 }
 
 }  // namespace graftd::client

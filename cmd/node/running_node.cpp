@@ -360,7 +360,8 @@ peers::Callbacks RunningNode::peer_callbacks() {
               [this](const NodeId& peer) { replica_loop_.step(raft::MessageArriving{peer}); },
           .on_link = [this](const NodeId& peer,
                             peers::LinkState link,
-                            const std::string& reason) { on_link(peer, link, reason); },
+                            DialError error,
+                            const std::string& reason) { on_link(peer, link, error, reason); },
           .on_drop =
               [this](const raft::Message& message, const std::string& reason) {
                 stats_.on_message_dropped(reason);
@@ -373,10 +374,13 @@ peers::Callbacks RunningNode::peer_callbacks() {
           .on_fault =
               [this](event::Body body) {
                 if (const auto* begin = std::get_if<event::FaultBegin>(&body)) {
-                  logging::log_warning("fault injected",
-                                       {{"kind", begin->kind}, {"id", begin->id}});
+                  logging::log_at(logging::Level::warn,
+                                  logging::explained("fault injected",
+                                                     {{"kind", begin->kind}, {"id", begin->id}}));
                 } else if (const auto* end = std::get_if<event::FaultEnd>(&body)) {
-                  logging::log_warning("fault ended", {{"kind", end->kind}, {"id", end->id}});
+                  logging::log_at(
+                      logging::Level::warn,
+                      logging::explained("fault ended", {{"kind", end->kind}, {"id", end->id}}));
                 }
                 emit(std::move(body));
                 report_change_soon();
@@ -423,7 +427,10 @@ void RunningNode::write_log(raft::LogWrite&& write) {
   });
 }
 
-void RunningNode::on_link(const NodeId& peer, peers::LinkState link, const std::string& reason) {
+void RunningNode::on_link(const NodeId& peer,
+                          peers::LinkState link,
+                          DialError error,
+                          const std::string& reason) {
   operator_log_.on_link_change(peer, link, reason, net::instant_now());
   if (replica_.configuration().contains(peer)) {
     report_change_soon();
@@ -444,8 +451,10 @@ void RunningNode::on_link(const NodeId& peer, peers::LinkState link, const std::
       member_.on_link_rejected();
       [[fallthrough]];
     case peers::LinkState::unreachable:
-      emit(event::PeerConnection{
-          .peer = peer, .state = std::string(peers::name_of(link)), .error = reason});
+      emit(event::PeerConnection{.peer = peer,
+                                 .state = std::string(peers::name_of(link)),
+                                 .error = reason,
+                                 .error_code = error});
       return;
   }
 }
@@ -476,8 +485,8 @@ void RunningNode::report_health(const kv::StatusResponse& status, Timestamps now
   });
   for (const auto& [peer, link] : links) {
     if (const auto ahead = link.clock_offset / std::chrono::seconds(1); ahead > 0) {
-      logging::log_persistent_warning("peer clock is ahead",
-                                      {{"peer", peer.text}, {"ahead", fmt::format("{}s", ahead)}});
+      logging::log_persistent_warning(logging::explained(
+          "peer clock is ahead", {{"peer", peer.text}, {"ahead", fmt::format("{}s", ahead)}}));
     }
   }
   report_ =
@@ -658,7 +667,7 @@ http::Response RunningNode::damage_value(const std::string& key) {
   } else {
     return http::json_error(400, "bad_request", "this node has no such key, or its value is empty");
   }
-  logging::log_warning("fault injected", {{"kind", "damage"}});
+  logging::log_at(logging::Level::warn, logging::explained("fault injected", {{"kind", "damage"}}));
   scrubber_.hurry();
   return http::json_response(
       200, place.file != nullptr ? R"({"damaged":"disk"})" : R"({"damaged":"memory"})");

@@ -80,8 +80,13 @@ class HealthSummary {
       text.pop_back();
     }
     text += std::string(separator) + format_up_count() + std::string(separator);
-    text += fmt::format("{} committed", max_over_nodes(view_, &NodeState::commit_index));
+    text += progress();
     return text + format_faults();
+  }
+
+  // Returns the part of text() that changes with every write.
+  std::string progress() const {
+    return fmt::format("{} committed", max_over_nodes(view_, &NodeState::commit_index));
   }
 
  private:
@@ -186,7 +191,7 @@ json::object health_object(const ClusterView& view,
                            std::int64_t now_us,
                            const timeline::Timeline* timeline) {
   const HealthSummary summary(view, timeline, now_us);
-  json::object health{{"level", "warn"}, {"text", ""}};
+  json::object health{{"level", "warn"}, {"text", ""}, {"progress", summary.progress()}};
   if (timeline != nullptr) {
     health["level"] = name_of(timeline->now.level);
     health["text"] = string_value(summary.text());

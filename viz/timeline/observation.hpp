@@ -251,7 +251,5 @@ RoleChanged::Reason parse_role_reason(std::string_view name);
 // Parses the `why` field of a graftd vote event, such as "log-behind". Returns RejectReason::none
 // for a name that has no enumerator.
 VoteCast::RejectReason parse_reject_reason(std::string_view name);
-// Returns the fault that begins or ends when the graftd node `member` logs `message`, if any.
-std::optional<Fault> parse_fault_message(std::string_view message, const std::string& member);
 
 }  // namespace graftd::viz::timeline
