@@ -161,6 +161,14 @@ std::string format_duration(Duration duration) {
   return text;
 }
 
+Duration round_duration(Duration duration) {
+  Duration step(1);
+  while (step < std::chrono::seconds(1) && duration >= 1000 * step) {
+    step *= 10;
+  }
+  return nearest_count(std::min(duration, Duration::max() - step), step) * step;
+}
+
 std::string describe_duration(Duration duration) {
   using namespace std::chrono_literals;
   if (duration <= 0s) {

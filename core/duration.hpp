@@ -34,6 +34,9 @@ std::variant<std::chrono::nanoseconds, DurationError> parse_duration(std::string
 // does not accept.
 std::string format_duration(Duration duration);
 
+// Rounds a measured `duration` to three significant digits, but at most to whole seconds.
+Duration round_duration(Duration duration);
+
 // Describes `duration` in a sentence, rounded to what a reader needs: "420 us", "36 ms", "9.1 s",
 // "75 s", "10 minutes" or "3 days". A negative duration counts as zero.
 std::string describe_duration(Duration duration);

@@ -7,6 +7,7 @@
 #include "cmd/cli/output.hpp"
 #include "cmd/cli/past.hpp"
 #include "cmd/subcommands.hpp"
+#include "core/duration.hpp"
 #include "core/time_format.hpp"
 #include "net/encoding/json_text.hpp"
 #include "net/http/server.hpp"
@@ -210,7 +211,7 @@ struct StatusFlags {
 };
 
 std::string format_age(Duration age) {
-  return cli::format_duration(std::chrono::round<std::chrono::seconds>(std::chrono::abs(age)));
+  return format_duration(std::chrono::round<std::chrono::seconds>(std::chrono::abs(age)));
 }
 
 std::string format_spans(const boost::json::array& spans) {

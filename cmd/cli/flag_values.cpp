@@ -250,25 +250,6 @@ std::uint64_t parse_count(const std::string& flag,
   return value;
 }
 
-std::string format_duration(Duration duration) {
-  if (duration.count() == 0) {
-    return "0s";
-  }
-  std::string text = duration.count() < 0 ? "-" : "";
-  auto remaining_us = static_cast<std::uint64_t>(duration.count());
-  if (duration.count() < 0) {
-    remaining_us = ~remaining_us + 1;
-  }
-  for (const TimeUnit& unit : time_units) {
-    const auto unit_us = static_cast<std::uint64_t>(unit.ns / 1000);
-    if (unit_us > 0 && remaining_us >= unit_us) {
-      text += std::to_string(remaining_us / unit_us) + std::string(unit.name);
-      remaining_us %= unit_us;
-    }
-  }
-  return text;
-}
-
 std::string format_bytes(std::uint64_t bytes) {
   const auto mib = static_cast<double>(bytes) / (1 << 20);
   if (mib >= 1024) {

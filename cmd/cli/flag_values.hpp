@@ -83,9 +83,6 @@ std::uint64_t parse_count(const std::string& flag,
                           std::uint64_t max,
                           std::uint64_t min = 1);
 
-// Formats `duration` exactly, omitting units whose count is zero: "1m30s", "150ms", "0s".
-std::string format_duration(Duration duration);
-
 // Formats a size for messages, such as "88MiB" or "1.5GiB".
 std::string format_bytes(std::uint64_t bytes);
 

@@ -4,6 +4,7 @@
 #include "cmd/client/bench/run.hpp"
 #include "cmd/client/responses.hpp"
 #include "cmd/client/subcommands.hpp"
+#include "core/duration.hpp"
 
 #include <fmt/core.h>
 
@@ -58,7 +59,7 @@ void clean_up_bench_keys(Context& context, const bench::Result& result, const be
   if (remaining > 0) {
     context.streams.err
         << "graftd client: " << remaining << " keys named bench-NUMBER remain because they "
-        << "could not be deleted within " << cli::format_duration(cleanup_timeout)
+        << "could not be deleted within " << format_duration(cleanup_timeout)
         << "; run bench again when the cluster is healthy, or delete them with del\n";
   }
 }

@@ -4,6 +4,7 @@
 #include "cmd/cli/output.hpp"
 #include "cmd/cli/usage_error.hpp"
 #include "cmd/client/subcommands.hpp"
+#include "core/duration.hpp"
 #include "core/json_writer.hpp"
 #include "net/clients/activity.hpp"
 #include "net/http/served_by_header.hpp"
@@ -28,9 +29,7 @@ std::string size_cell(const json::object& object, std::string_view name) {
 }
 
 std::string time_cell(const json::object& object, std::string_view name) {
-  const double milliseconds = static_cast<double>(number_field(object, name)) / 1000;
-  return milliseconds < 1000 ? fmt::format("{:.0f}ms", milliseconds)
-                             : fmt::format("{:.1f}s", milliseconds / 1000);
+  return format_duration(round_duration(Duration(number_field(object, name))));
 }
 
 // Returns the IDs of the members by their advertised client addresses.

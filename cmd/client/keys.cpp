@@ -1,6 +1,7 @@
 #include "cmd/cli/output.hpp"
 #include "cmd/cli/usage_error.hpp"
 #include "cmd/client/subcommands.hpp"
+#include "core/duration.hpp"
 #include "core/json_writer.hpp"
 #include "core/overloaded.hpp"
 #include "net/http/message.hpp"
@@ -134,7 +135,7 @@ http::Headers condition_headers(const Options& options) {
 // string.
 std::string lease_query(const Options& options) {
   if (options.ttl) {
-    return fmt::format("ttl={}ms", options.ttl->count() / 1000);
+    return "ttl=" + format_duration(*options.ttl);
   }
   return options.lease.empty() ? "" : "lease=" + std::to_string(parse_lease_id(options.lease));
 }

@@ -3,6 +3,7 @@
 #include "cmd/cli/usage_error.hpp"
 #include "cmd/client/subcommands.hpp"
 #include "core/ascii.hpp"
+#include "core/duration.hpp"
 #include "core/json_writer.hpp"
 
 #include <boost/json.hpp>
@@ -21,7 +22,7 @@ namespace {
 std::string format_ms_field(const boost::json::value& lease, std::string_view name) {
   const boost::json::value* ms = lease.as_object().if_contains(name);
   return ms != nullptr && ms->is_int64()
-             ? cli::format_duration(std::chrono::milliseconds(ms->get_int64()))
+             ? format_duration(std::chrono::milliseconds(ms->get_int64()))
              : "-";
 }
 
@@ -84,7 +85,7 @@ int run_lease(Context& context) {
   const std::string& operand = context.operands[1];
   if (action == "grant") {
     const Duration ttl = cli::parse_duration_flag("lease grant", operand);
-    const std::string query = fmt::format("ttl={}ms", ttl.count() / 1000);
+    const std::string query = "ttl=" + format_duration(ttl);
     return report_read(
         context,
         context.cluster.call("POST", "/v1/leases", query, "", cli::RequestKind::idempotent_write),

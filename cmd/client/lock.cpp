@@ -11,6 +11,7 @@
 #include "cmd/cli/usage_error.hpp"
 #include "cmd/client/subcommands.hpp"
 #include "cmd/client/supervised_process.hpp"
+#include "core/duration.hpp"
 #include "net/http/client.hpp"
 #include "net/http/message.hpp"
 
@@ -119,7 +120,7 @@ class LockClient {
   std::optional<QueuePosition> enqueue() {
     key_ = fmt::format("{}/{}", name_, cli::random_number());
     const Instant started_at = boottime_now();
-    const std::string query = fmt::format("ttl={}ms", ttl_.count() / 1000);
+    const std::string query = "ttl=" + format_duration(ttl_);
     const Instant deadline =
         std::min(give_up_at_, started_at + std::max(context_.options.timeout, ttl_));
     while (pending_signal == 0) {

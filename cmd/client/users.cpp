@@ -2,6 +2,7 @@
 #include "cmd/cli/output.hpp"
 #include "cmd/cli/usage_error.hpp"
 #include "cmd/client/login.hpp"
+#include "core/duration.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/core.h>
@@ -168,7 +169,7 @@ int run_token(Context& context) {
     request_body["roles"] = parse_role_names({&context.options.roles, 1});
   }
   if (context.options.ttl) {
-    request_body["ttl"] = fmt::format("{}ms", *context.options.ttl / std::chrono::milliseconds(1));
+    request_body["ttl"] = format_duration(*context.options.ttl);
   }
   return report_read(
       context,

@@ -7,6 +7,7 @@
 #include "cmd/node/running_node.hpp"
 #include "cmd/node/serving/auth.hpp"
 #include "cmd/node/serving/client_server.hpp"
+#include "core/duration.hpp"
 #include "net/loop/clock.hpp"
 #include "net/service/errors.hpp"
 
@@ -146,11 +147,11 @@ void Process::Impl::log_progress_after(Duration delay, const store::DataDirector
       return;
     }
     const StartStage stage = node_ ? recovery_stage(node_->status()) : opening_stage(directory);
-    const auto elapsed = (net::instant_now() - started_at_) / std::chrono::seconds(1);
+    const auto elapsed = std::chrono::floor<std::chrono::seconds>(net::instant_now() - started_at_);
     logging::log_info("still starting",
                       {{"stage", stage.name},
                        {"progress", stage.progress},
-                       {"elapsed", fmt::format("{}s", elapsed)}});
+                       {"elapsed", format_duration(elapsed)}});
     log_progress_after(std::min(2 * delay, progress_interval_max), directory);
   });
 }

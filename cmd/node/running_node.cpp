@@ -8,6 +8,7 @@
 #include "cmd/node/options/addresses.hpp"
 #include "cmd/node/options/certificates.hpp"
 #include "cmd/node/storage/backup_file.hpp"
+#include "core/duration.hpp"
 #include "net/health/member_report.hpp"
 #include "net/rest/chaos.hpp"
 #include "store/values/file_cell.hpp"
@@ -107,12 +108,12 @@ std::string describe_shared_settings(const Options& options) {
   return fmt::format(
       "election-timeout={} heartbeat-interval={} max-request-bytes={} max-txn-ops={} "
       "auto-compaction-retention={} quota-backend-bytes={} client-tls={} client-cert-auth={}",
-      cli::format_duration(replica.election_timeout),
-      cli::format_duration(replica.heartbeat_interval),
+      format_duration(replica.election_timeout),
+      format_duration(replica.heartbeat_interval),
       replica.request_bytes_max,
       options.etcd_txn_ops_max,
       replica.history_revisions > 0 ? std::to_string(replica.history_revisions)
-                                    : cli::format_duration(replica.history_retention),
+                                    : format_duration(replica.history_retention),
       options.strict_quota_bytes,
       options.client_uses_tls(),
       options.requires_client_certificate());
@@ -486,7 +487,8 @@ void RunningNode::report_health(const kv::StatusResponse& status, Timestamps now
   for (const auto& [peer, link] : links) {
     if (const auto ahead = link.clock_offset / std::chrono::seconds(1); ahead > 0) {
       logging::log_persistent_warning(logging::explained(
-          "peer clock is ahead", {{"peer", peer.text}, {"ahead", fmt::format("{}s", ahead)}}));
+          "peer clock is ahead",
+          {{"peer", peer.text}, {"ahead", format_duration(std::chrono::seconds(ahead))}}));
     }
   }
   report_ =

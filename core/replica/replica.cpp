@@ -1,5 +1,6 @@
 #include "core/replica/replica.hpp"
 
+#include "core/duration.hpp"
 #include "core/ensure.hpp"
 #include "core/kv/response_size.hpp"
 #include "core/overloaded.hpp"
@@ -1213,7 +1214,7 @@ void Replica::Impl::time_slice(StepContext& ctx, const Entry& entry) {
                       .message = is_finished ? "slow log entry delayed later writes"
                                              : "slow log entry is still being applied",
                       .fields = {{"index", std::to_string(entry.index.value)},
-                                 {"took", std::to_string(took.count() / 1000) + "ms"}}};
+                                 {"took", format_duration(round_duration(took))}}};
   if (const SharedAuthor author = kv::stamp_of(entry.payload).author) {
     line.fields.emplace_back("user", author->user);
     line.fields.emplace_back("client", author->is_lease_expiry ? "lease expiry" : author->address);

@@ -1,5 +1,6 @@
 #include "net/rest/routes.hpp"
 
+#include "core/duration.hpp"
 #include "core/json_writer.hpp"
 #include "net/auth/password_hash.hpp"
 #include "net/rest/backup.hpp"
@@ -331,10 +332,6 @@ const Route* find_route(const http::Request& request) {
   return found == routes.end() ? nullptr : found;
 }
 
-std::string format_seconds(Duration duration) {
-  return fmt::format("{}s", std::chrono::duration_cast<std::chrono::seconds>(duration).count());
-}
-
 // Converts "a b c" to "a, b, c".
 std::string join_with_commas(std::string_view list) {
   std::string text;
@@ -374,7 +371,7 @@ std::optional<http::Response> parse_common_options(Call& call,
     const std::optional<Duration> timeout = parse_timeout(*text, input.limits);
     if (!timeout) {
       return http::bad_request("timeout must be a duration like 500ms, 1.5s or 1m, and at most " +
-                               format_seconds(input.limits.timeout_max));
+                               format_duration(input.limits.timeout_max));
     }
     call.timeout = *timeout;
   }

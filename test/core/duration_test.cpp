@@ -19,6 +19,13 @@ TEST_CASE("a formatted duration is read back exactly") {
   CHECK(format_duration(Duration::min()).starts_with("-2562047788h"));
 }
 
+TEST_CASE("a measured duration keeps three digits") {
+  CHECK(round_duration(999us) == 999us);
+  CHECK(round_duration(412'600us) == 413ms);
+  CHECK(round_duration(5004ms) == 5s);
+  CHECK(round_duration(1h + 1400ms) == 1h + 1s);
+}
+
 TEST_CASE("a described duration is rounded, also across the border between two units") {
   CHECK(describe_duration(-1s) == "0 ms");
   CHECK(describe_duration(420us) == "420 us");

@@ -1,5 +1,6 @@
 #include "viz/diagnosis/rules.hpp"
 
+#include "core/duration.hpp"
 #include "core/list_text.hpp"
 #include "core/server_state.hpp"
 #include "core/time_format.hpp"
@@ -179,7 +180,7 @@ Finding make_slow_link(std::int64_t round_trip_us, std::int64_t election_timeout
               ? fmt::format(
                     "A round trip exceeds the election timeout of {}, so votes arrive too late. "
                     "Requests that need these links are slow or time out.",
-                    duration_text(election_timeout_us))
+                    describe_duration(Duration(election_timeout_us)))
               : "Requests that need these links are slow, and elections that need them may fail.",
       .sample = fmt::format("rtt_us={}", round_trip_us)};
 }
@@ -418,7 +419,7 @@ class RuleEvaluation {
     const bool expired = left_us <= 0;
     const std::string date = format_rfc3339(std::max<std::int64_t>(expires_us, 0) / 1'000'000);
     const std::string expiry =
-        expired ? "expired at " + date : "expires in " + duration_text(left_us);
+        expired ? "expired at " + date : "expires in " + describe_duration(Duration(left_us));
     const char* subject = "certificate";
     const char* file = "tls.crt";
     const char* advice =
@@ -474,9 +475,10 @@ class RuleEvaluation {
              report.id,
              size_text(headroom),
              size_text(report.disk_reserve_bytes),
-             fills_soon ? ", which lasts for " + duration_text(headroom / rate * 1'000'000) +
-                              " at the current rate"
-                        : ""),
+             fills_soon
+                 ? ", which lasts for " + describe_duration(Duration(headroom / rate * 1'000'000)) +
+                       " at the current rate"
+                 : ""),
          .consequence = "If a majority of the members reach their reserve, the cluster rejects "
                         "writes that add data.",
          .advice = "Free space on the file system of the data directory, or enlarge it.",
@@ -519,11 +521,11 @@ class RuleEvaluation {
     }
     std::string symptom;
     if (worst_us < health::slow_fsync_us) {
-      symptom = "recent slow fsyncs took a total of " + duration_text(slow_us);
+      symptom = "recent slow fsyncs took a total of " + describe_duration(Duration(slow_us));
     } else if (worst_us == report.fsync_pending_us) {
-      symptom = "an fsync has not finished after " + duration_text(worst_us);
+      symptom = "an fsync has not finished after " + describe_duration(Duration(worst_us));
     } else {
-      symptom = "fsync p99 is " + duration_text(worst_us);
+      symptom = "fsync p99 is " + describe_duration(Duration(worst_us));
     }
     add({.cause = CauseCode::slow_disk,
          .severity =
@@ -548,17 +550,18 @@ class RuleEvaluation {
     if (report.pause_us < threshold::pause_us) {
       return;
     }
-    Finding& finding = add({.cause = CauseCode::process_paused,
-                            .members = {report.id},
-                            .worst_us = report.pause_us,
-                            .explanation = fmt::format(
-                                "{} was paused for {}.", report.id, duration_text(report.pause_us)),
-                            .consequence = "A paused member responds to neither clients nor peers, "
-                                           "and a paused leader is replaced.",
-                            .advice = "Check the machine for CPU throttling, swapping, a virtual "
-                                      "machine migration or SIGSTOP.",
-                            .sample = fmt::format("pause_us={}", report.pause_us)},
-                           report.pause_us);
+    Finding& finding =
+        add({.cause = CauseCode::process_paused,
+             .members = {report.id},
+             .worst_us = report.pause_us,
+             .explanation = fmt::format(
+                 "{} was paused for {}.", report.id, describe_duration(Duration(report.pause_us))),
+             .consequence = "A paused member responds to neither clients nor peers, "
+                            "and a paused leader is replaced.",
+             .advice = "Check the machine for CPU throttling, swapping, a virtual "
+                       "machine migration or SIGSTOP.",
+             .sample = fmt::format("pause_us={}", report.pause_us)},
+            report.pause_us);
     finding.ongoing = false;
     finding.last_us = report.observed_us - report.pause_age_us;
     finding.first_us = finding.last_us - report.pause_us;
@@ -571,7 +574,7 @@ class RuleEvaluation {
            .members = {report.id},
            .explanation = fmt::format("The clock of {} is {} {} the cluster's median clock.",
                                       report.id,
-                                      duration_text(skew_us),
+                                      describe_duration(Duration(skew_us)),
                                       report.clock_offset_us > 0 ? "ahead of" : "behind"),
            .consequence = "Raft is not affected, but log timestamps disagree, and tokens and "
                           "certificates expire at the wrong time.",
@@ -606,7 +609,7 @@ class RuleEvaluation {
       finding.explanation = fmt::format("An injected delay holds back {} for {}{}.",
                                         messages,
                                         fault.has_jitter ? "up to " : "",
-                                        duration_text(fault.delay_us));
+                                        describe_duration(Duration(fault.delay_us)));
       finding.subject = finding.explanation;
       add_injected(std::move(finding));
     }
@@ -633,7 +636,7 @@ class RuleEvaluation {
     finding.members = {report.id};
     finding.explanation = fmt::format("tc netem delays the packets of {} by {}.",
                                       report.id,
-                                      duration_text(*report.netem_delay_us));
+                                      describe_duration(Duration(*report.netem_delay_us)));
     finding.advice = fmt::format(
         "On the machine of {}, run `graftd chaos clear`. If tc added the delay directly, run `tc "
         "qdisc del dev {} root`.",
@@ -761,7 +764,7 @@ class RuleEvaluation {
           sample = fmt::format("{} received nothing from {} for {}{}",
                                to,
                                from,
-                               duration_text(silent_us),
+                               describe_duration(Duration(silent_us)),
                                forward->error.empty() ? "" : "; " + forward->error);
         }
       }
@@ -839,7 +842,7 @@ class RuleEvaluation {
                       id,
                       silence.shut_down ? " after a clean shutdown" : "",
                       list_text(silence.observers),
-                      duration_text(silence.us));
+                      describe_duration(Duration(silence.us)));
       std::string sample = fmt::format("silent_us={}", silence.us);
       if (!silence.error.empty()) {
         explanation += " Connecting fails: " + silence.error + ".";
@@ -886,8 +889,10 @@ class RuleEvaluation {
       }
       add({.cause = CauseCode::replication_lag,
            .members = {peer.id},
-           .explanation = fmt::format(
-               "{} lags {} behind the leader, {}.", peer.id, duration_text(peer.lag_us), leader.id),
+           .explanation = fmt::format("{} lags {} behind the leader, {}.",
+                                      peer.id,
+                                      describe_duration(Duration(peer.lag_us)),
+                                      leader.id),
            .consequence = "Local reads and watches on the member are stale, and its linearizable "
                           "reads wait or time out.",
            .advice = "A new or restarted member needs time to catch up. If the lag keeps growing, "
@@ -938,7 +943,7 @@ class RuleEvaluation {
     finding.explanation =
         fmt::format("The network delays messages {}: a round trip takes up to {}.",
                     describe_directions(links),
-                    duration_text(slowest_us));
+                    describe_duration(Duration(slowest_us)));
     finding.advice =
         "Measure the latency with `ping` or `mtr`, look for a delay in `tc qdisc`, and check the "
         "CPU load.";
@@ -1057,7 +1062,7 @@ class RuleEvaluation {
              client_text(names.stalled_client),
              names.stalled_prefix.empty() ? "" : " of " + names.stalled_prefix,
              report.id,
-             duration_text(report.watch_stall_us),
+             describe_duration(Duration(report.watch_stall_us)),
              report.watch_lag),
          .consequence = "The client acts on old data, and its watch will be canceled. Other "
                         "clients are not affected.",
@@ -1090,7 +1095,7 @@ class RuleEvaluation {
          .explanation = fmt::format(
              "Requests to {} are slow: they take about {}, mostly waiting for {} (stage {}).",
              list_text(members),
-             duration_text(worst->slow_mean_us),
+             describe_duration(Duration(worst->slow_mean_us)),
              waits_for,
              worst->slow_stage),
          .consequence = "Clients may time out, and lose their leases and locks.",
@@ -1218,7 +1223,7 @@ class RuleEvaluation {
            .members = current_members(),
            .explanation = fmt::format("The cluster had {} unplanned leader elections within {}.",
                                       report.elections,
-                                      duration_text(health::election_window_us)),
+                                      describe_duration(Duration(health::election_window_us))),
            .consequence = "Writes and linearizable reads wait during each election.",
            .advice = "Look for crashes, pauses, slow disks and packet loss. On a slow network, "
                      "raise `-election-timeout`.",
@@ -1345,7 +1350,7 @@ class RuleEvaluation {
                "{} has restarted {} times within {}. Its last process {}.{}",
                report.id,
                report.restarts,
-               duration_text(health::restart_window_us),
+               describe_duration(Duration(health::restart_window_us)),
                report.last_exit,
                report.earlier_exit.empty() ? "" : " An earlier one " + report.earlier_exit + "."),
            .consequence = "Each restart ends the requests and watches of its clients.",
@@ -1390,7 +1395,7 @@ class RuleEvaluation {
       finding.cause = CauseCode::data_repaired;
       finding.explanation = fmt::format("{} was repaired {} ago (repair number {}): {}.",
                                         report.id,
-                                        duration_text(*report.repaired_age_us),
+                                        describe_duration(Duration(*report.repaired_age_us)),
                                         report.repairs,
                                         what);
       finding.advice =
@@ -1420,10 +1425,10 @@ class RuleEvaluation {
                fmt::format("The state of {} differs from that of {}, and no majority decides.",
                            report.id,
                            report.disputed_with),
-           .consequence =
-               fmt::format("Nothing is repaired, and clients may have seen wrong data {}.",
-                           report.agreed_age_us ? "for " + duration_text(*report.agreed_age_us)
-                                                : "since its start, or longer"),
+           .consequence = fmt::format(
+               "Nothing is repaired, and clients may have seen wrong data {}.",
+               report.agreed_age_us ? "for " + describe_duration(Duration(*report.agreed_age_us))
+                                    : "since its start, or longer"),
            .advice = fmt::format("To decide, {}.", dispute_advice)});
     }
   }
@@ -1491,7 +1496,7 @@ class RuleEvaluation {
            .explanation = fmt::format("{} has repeatedly reported \"{}\" over {}{}.",
                                       same.worst_member,
                                       message,
-                                      duration_text(warning.duration_us),
+                                      describe_duration(Duration(warning.duration_us)),
                                       warning.fields.empty() ? "" : ": " + warning.fields),
            .consequence = "The problem is likely to occur again.",
            .advice = "Search the member's log for this message."},

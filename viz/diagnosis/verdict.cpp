@@ -1,5 +1,6 @@
 #include "viz/diagnosis/verdict.hpp"
 
+#include "core/duration.hpp"
 #include "core/list_text.hpp"
 #include "net/health/links.hpp"
 #include "viz/diagnosis/rules.hpp"
@@ -391,7 +392,7 @@ Verdict judge(const std::vector<MemberReport>& reports, std::int64_t now_us) {
     if (!reports.empty()) {
       const auto newest = std::ranges::max_element(reports, {}, &MemberReport::observed_us);
       verdict.details = fmt::format("The newest report seems to be {} old.",
-                                    duration_text(now_us - newest->observed_us));
+                                    describe_duration(Duration(now_us - newest->observed_us)));
     }
     return verdict;
   }

@@ -1,5 +1,6 @@
 #include "viz/ingest/event_description.hpp"
 
+#include "core/duration.hpp"
 #include "core/json_writer.hpp"
 #include "viz/event.hpp"
 #include "viz/ingest/fault_description.hpp"
@@ -75,16 +76,7 @@ std::string format_elapsed(std::string_view prefix,
   if (!us) {
     return {};
   }
-  constexpr std::uint64_t thousand = 1000;
-  if (*us < thousand) {
-    return fmt::format("{}{} us", prefix, *us);
-  }
-  const bool use_seconds = *us >= thousand * thousand;
-  const std::uint64_t integer = *us / (use_seconds ? thousand * thousand : thousand);
-  const std::uint64_t tenth = *us / (use_seconds ? thousand * 100 : 100) % 10;
-  std::string text = std::string(prefix) + std::to_string(integer);
-  text += integer < 100 ? fmt::format(".{}", tenth) : "";
-  return text + (use_seconds ? " s" : " ms");
+  return std::string(prefix) + describe_duration(Duration(std::min<std::uint64_t>(*us, INT64_MAX)));
 }
 
 std::string describe_start(const Details& details, const StoredEvent& event) {

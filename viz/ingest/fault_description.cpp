@@ -1,5 +1,6 @@
 #include "viz/ingest/fault_description.hpp"
 
+#include "core/duration.hpp"
 #include "core/json_writer.hpp"
 #include "viz/event.hpp"
 #include "viz/json_value.hpp"
@@ -90,11 +91,9 @@ std::string format_decimal(double value) {
   return error == std::errc() ? std::string(text.data(), end) : std::string("?");
 }
 
-std::string format_duration_us(double us) {
-  constexpr double us_per_ms = 1000;
-  constexpr double us_per_s = 1000 * us_per_ms;
-  return us < us_per_s ? format_decimal(us / us_per_ms) + " ms"
-                       : format_decimal(us / us_per_s) + " s";
+Duration duration_param(const json::object& params, std::string_view field) {
+  constexpr double us_max = 1e15;
+  return Duration(std::llround(std::min(numeric_param(params, field), us_max)));
 }
 
 // Describes delay, loss, duplication and reordering, for example "50 ms ± 10 ms late, 30% lost".
@@ -102,12 +101,12 @@ std::string format_duration_us(double us) {
 std::string describe_impairments(const json::object& params) {
   std::string text;
   const auto add = [&text](const std::string& part) { text += (text.empty() ? "" : ", ") + part; };
-  const double delay = numeric_param(params, "delay_us");
-  const double jitter = numeric_param(params, "jitter_us");
-  if (delay + jitter > 0) {
+  const Duration delay = duration_param(params, "delay_us");
+  const Duration jitter = duration_param(params, "jitter_us");
+  if (delay + jitter > Duration::zero()) {
     add(fmt::format("{}{} late",
-                    format_duration_us(delay),
-                    jitter > 0 ? " ± " + format_duration_us(jitter) : ""));
+                    describe_duration(delay),
+                    jitter > Duration::zero() ? " ± " + describe_duration(jitter) : ""));
   }
   const auto add_percentage = [&](std::string_view field, const std::string& label) {
     constexpr double percent = 100;

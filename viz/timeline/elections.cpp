@@ -251,7 +251,7 @@ std::optional<Incident> LeaderlessDetector::render(const Cluster& cluster) const
   if (has_seen_leader_ || elections < elections_min) {
     return std::nullopt;
   }
-  const std::string duration = format_duration(elapsed(from_, to_));
+  const std::string duration = describe_range(elapsed(from_, to_));
   const TextSpan outcome = plain(names.size() > 1 ? "none was" : "was not");
   Incident incident{
       .id = first_event_id_,

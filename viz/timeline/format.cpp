@@ -1,5 +1,6 @@
 #include "viz/timeline/format.hpp"
 
+#include "core/duration.hpp"
 #include "core/list_text.hpp"
 
 #include <fmt/core.h>
@@ -7,66 +8,29 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
-#include <cstdio>
 #include <utility>
 
 namespace graftd::viz::timeline {
-
-namespace {
-
-constexpr std::int64_t minute = 60 * second;
-constexpr std::int64_t hour = 60 * minute;
-
-std::string format_fixed(std::int64_t us, int digits) {
-  std::array<char, 32> text{};
-  std::snprintf(text.data(), text.size(), "%.*f", digits, static_cast<double>(us) / 1e6);
-  return text.data();
-}
-
-std::string format_rounded(std::int64_t us, std::int64_t unit, const char* name) {
-  return fmt::format("{} {}", (us + unit / 2) / unit, name);
-}
-
-// Formats `us` as seconds without the unit, with two decimals below 1 s and one below 10 s.
-std::string format_seconds(std::int64_t us) {
-  return format_fixed(us, us < 995 * ms ? 2 : us < 9950 * ms ? 1 : 0);
-}
-
-}  // namespace
 
 DurationRange elapsed(const TimeRange& from, const TimeRange& to) {
   return {std::max<std::int64_t>(0, to.from_us - from.to_us),
           std::max<std::int64_t>(0, to.to_us - from.from_us)};
 }
 
-std::string format_duration(std::int64_t us) {
-  constexpr std::int64_t units_max = 90;
-  if (us < 99 * ms + ms / 2) {
-    return us < ms / 2 ? "less than 1 ms" : format_rounded(us, ms, "ms");
-  }
-  if (us < units_max * second) {
-    return format_seconds(us) + " s";
-  }
-  if (us < units_max * minute) {
-    return format_rounded(us, minute, "minutes");
-  }
-  return us < 36 * hour ? format_rounded(us, hour, "hours") : format_rounded(us, 24 * hour, "days");
-}
-
-std::string format_duration(DurationRange range) {
+std::string describe_range(DurationRange range) {
   const std::int64_t uncertainty_us = range.max_us - range.min_us;
-  const std::string low = format_duration(range.min_us);
-  std::string high = format_duration(range.max_us);
+  const std::string low = describe_duration(Duration(range.min_us));
+  std::string high = describe_duration(Duration(range.max_us));
   if (low == high || uncertainty_us * 50 < range.max_us) {
     return high;
   }
-  if (range.max_us >= 90 * second || range.min_us < second / 10) {
-    return range.min_us < second / 10 ? "up to " + high : "about " + high;
+  if (range.min_us < second / 10) {
+    return "up to " + high;
   }
-  const int digits = range.max_us < 5 * second ? 1 : 0;
-  const std::string from = format_fixed(range.min_us, digits);
-  const std::string to = format_fixed(range.max_us, digits);
-  return from == to ? to + " s" : fmt::format("{} to {} s", from, to);
+  if (range.max_us >= 90 * second) {
+    return "about " + high;
+  }
+  return low + " to " + high;
 }
 
 std::string format_count(std::uint64_t count) {

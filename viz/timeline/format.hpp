@@ -23,12 +23,9 @@ struct DurationRange {
 // results are clamped to 0.
 DurationRange elapsed(const TimeRange& from, const TimeRange& to);
 
-// Formats an imprecise duration. Returns a single value such as "0.68 s" if the bounds are close,
-// and otherwise a text such as "5 to 6 s", "up to 2.0 s" or "about 3 minutes".
-std::string format_duration(DurationRange range);
-// Formats a duration given in microseconds, rounded to a suitable unit: "36 ms", "0.68 s", "9.1 s",
-// "75 s", "10 minutes".
-std::string format_duration(std::int64_t us);
+// Formats an imprecise duration. Returns a single value such as "680 ms" if the bounds are close,
+// and otherwise a text such as "5.1 s to 6.1 s", "up to 2.0 s" or "about 3 minutes".
+std::string describe_range(DurationRange range);
 
 // Formats `count` as an English word up to twelve ("no" for 0, "two") and as digits above that.
 std::string format_count(std::uint64_t count);

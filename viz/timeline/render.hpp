@@ -65,7 +65,7 @@ std::optional<Incident> render_incident(const RawIncident& raw, const RenderCont
 
 // Returns the value for Incident::kind, such as "leader-stopped" or "follower-unavailable".
 std::string incident_kind(const IncidentAnalysis& analysis);
-// Returns the headline of the incident, such as "node2 stopped. node1 took over after 0.68 s."
+// Returns the headline of the incident, such as "node2 stopped. node1 took over after 680 ms."
 Text render_title(const IncidentAnalysis& analysis);
 // Returns the sentence that explains the diagnosed cause, such as "Its process was asked to stop."
 // The sentence begins with "Likely" if the cause is not proven.

@@ -1,4 +1,5 @@
 // Renders the cause of an incident and its impact on writes.
+#include "core/duration.hpp"
 #include "viz/timeline/elections.hpp"
 #include "viz/timeline/render.hpp"
 
@@ -117,7 +118,7 @@ Text render_client_waits(const IncidentAnalysis& analysis, const WriteTracker::W
       waits.unknown == 0 && count_truncated(analysis.raw) == 0 && has_all_events(analysis.raw);
   Text text = format_text(
       none_lost ? "Writes waited {} at most; none was lost." : "Writes waited {} at most.",
-      {strong(format_duration(waits.longest_us))});
+      {strong(describe_duration(Duration(waits.longest_us)))});
   if (waits.unknown > 0) {
     add_sentence(text,
                  format_text("{} an \"outcome unknown\" error.",
@@ -168,12 +169,12 @@ Text render_write_outage(const IncidentAnalysis& analysis) {
       !analysis.ongoing && !analysis.raw.leader_after && !analysis.raw.quorum_restored_at;
   if (is_start_unobserved(analysis) || outlasts_input) {
     return format_text("Writes were unavailable for at least {}.",
-                       {strong(format_duration(*outage))});
+                       {strong(describe_range(*outage))});
   }
   return analysis.ongoing && !analysis.raw.leader_after
              ? format_text("Writes have been unavailable for {}.",
-                           {strong(format_duration(*outage))})
-             : format_text("Writes were unavailable for {}.", {strong(format_duration(*outage))});
+                           {strong(describe_range(*outage))})
+             : format_text("Writes were unavailable for {}.", {strong(describe_range(*outage))});
 }
 
 }  // namespace

@@ -1,3 +1,4 @@
+#include "core/duration.hpp"
 #include "viz/timeline/format.hpp"
 #include "viz/timeline/render.hpp"
 
@@ -15,8 +16,9 @@ Text render_tenure(const KnownLeader& known_leader, bool live, std::int64_t at_u
     return format_text(live ? "It took over just now, in {}." : "It had just taken over, in {}.",
                        {term_span(known_leader.term)});
   }
-  return format_text("Leader for {}, in {}.",
-                     {strong(format_duration(length_us)), term_span(known_leader.term)});
+  return format_text(
+      "Leader for {}, in {}.",
+      {strong(describe_duration(Duration(length_us))), term_span(known_leader.term)});
 }
 
 Health render_verdict(const diagnosis::Verdict& verdict,

@@ -62,7 +62,7 @@ Text render_joins(const RawIncident& raw, const Observation& bootstrap) {
   const bool simultaneous = 2 * (first->from_us - bootstrap_us) >= last.from_us - bootstrap_us;
   return format_text(
       names.size() <= listed_max && simultaneous ? "{} joined {} later." : "{} joined within {}.",
-      {subject, plain(format_duration(elapsed(bootstrap.when, last)))});
+      {subject, plain(describe_range(elapsed(bootstrap.when, last)))});
 }
 
 void add_elected_step(const RawIncident& raw, Incident& incident, const RenderContext& ctx) {

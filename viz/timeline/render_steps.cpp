@@ -312,14 +312,14 @@ void add_states_and_durations(const IncidentAnalysis& analysis, std::vector<Step
                                analysis.cause.kind == CauseCode::process_failed;
       step.until_next =
           format_text("{} {}",
-                      {plain(format_duration(elapsed(step.at, analysis.raw.leader_after->since))),
+                      {plain(describe_range(elapsed(step.at, analysis.raw.leader_after->since))),
                        plain(leader_down ? "without a leader" : "with writes unavailable")});
     }
     if (step.icon == Icon::elected && i + 1 < steps.size() &&
         steps[i + 1].icon == Icon::recovered && is_measurable(step.at, steps[i + 1].at)) {
       step.until_next = format_text(
           "{} without {}",
-          {plain(format_duration(elapsed(step.at, steps[i + 1].at))), plain(steps[i + 1].member)});
+          {plain(describe_range(elapsed(step.at, steps[i + 1].at))), plain(steps[i + 1].member)});
     }
   }
 }

@@ -1,5 +1,6 @@
 // Renders the title of an incident: what happened to which member, which member took over, and
 // after how long.
+#include "core/duration.hpp"
 #include "viz/timeline/render.hpp"
 
 #include <algorithm>
@@ -12,7 +13,7 @@ namespace {
 TextSpan elapsed_span(const TimeRange& from,
                       const TimeRange& to,
                       const std::vector<std::string>& evidence) {
-  return with_evidence(format_duration(elapsed(from, to)), evidence);
+  return with_evidence(describe_range(elapsed(from, to)), evidence);
 }
 
 // Returns the form of "to be" for `count` subjects, in the present tense if the incident is
@@ -53,7 +54,7 @@ Text render_pause(const IncidentAnalysis& analysis) {
   return analysis.cause.duration_us == 0
              ? format_text("{} was paused.", {subject})
              : format_text("{} was paused for {}.",
-                           {subject, plain(format_duration(pause_duration(analysis)))});
+                           {subject, plain(describe_range(pause_duration(analysis)))});
 }
 
 // Returns the first sentence of the title, which says what happened to the leader.
@@ -116,7 +117,7 @@ Text render_succession(const IncidentAnalysis& analysis) {
   }
   if (!after && analysis.ongoing) {
     const TextSpan since =
-        plain(format_duration(analysis.ctx.now_us - analysis.cause.since.from_us));
+        plain(describe_duration(Duration(analysis.ctx.now_us - analysis.cause.since.from_us)));
     return format_text("No leader for {}.", {since});
   }
   if (!after) {
@@ -253,7 +254,7 @@ Text render_follower_predicate(const IncidentAnalysis& analysis) {
   if (analysis.cause.kind == CauseCode::process_paused) {
     const DurationRange pause =
         analysis.cause.uncertainty_us != 0 ? pause_duration(analysis) : elapsed(raw.from, *raw.to);
-    return format_text("{} paused for {}.", {verb, plain(format_duration(pause))});
+    return format_text("{} paused for {}.", {verb, plain(describe_range(pause))});
   }
   const bool is_upper_bound = count > 1 && outlasted_restart(analysis);
   return format_text(is_upper_bound ? "{} {} for up to {}." : "{} {} for {}.",

@@ -19,7 +19,7 @@ std::string to_line(const Text& text) { return escape_controls(to_text(text)); }
 std::string format_step(const Incident& incident, const Step& step) {
   std::string text = indent;
   const DurationRange range = elapsed(incident.from, step.at);
-  const std::string offset = "+" + format_duration(range);
+  const std::string offset = "+" + describe_range(range);
   text += fmt::format("{}{} ", offset, std::string(offset.size() < 8 ? 8 - offset.size() : 0, ' '));
   text += to_line(step.text);
   return step.reason.empty() ? text : fmt::format("{} {}", text, to_line(step.reason));

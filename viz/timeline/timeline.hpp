@@ -221,9 +221,9 @@ std::string to_json(const Incident& incident);
 // Formats `incident` as lines of plain text: the start time and title, the impact, the cause, and
 // each step after the first with its offset from the start. For example:
 //
-//   21:25:59 node2 was partitioned. node1 took over after 0.68 s.
-//            Writes were unavailable for 0.68 s.
-//            +0.61 s  node2 stepped down.
+//   21:25:59 node2 was partitioned. node1 took over after 680 ms.
+//            Writes were unavailable for 680 ms.
+//            +610 ms  node2 stepped down.
 std::string to_text(const Incident& incident);
 // Concatenates the spans of `text` into a plain string, dropping links and emphasis.
 std::string to_text(const Text& text);

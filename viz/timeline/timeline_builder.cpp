@@ -1,5 +1,6 @@
 #include "viz/timeline/timeline_builder.hpp"
 
+#include "core/duration.hpp"
 #include "viz/timeline/activity.hpp"
 #include "viz/timeline/attribution.hpp"
 #include "viz/timeline/detector.hpp"
@@ -450,7 +451,7 @@ Timeline Builder::Impl::build(bool live,
     timeline.now.level = Level::warn;
     timeline.now.title = {
         format_text("No events received for {}.",
-                    {{.text = format_duration(now_us - latest_us), .evidence = {}}})};
+                    {{.text = describe_duration(Duration(now_us - latest_us)), .evidence = {}}})};
     timeline.now.details = {};
   }
   add_healthy_periods(timeline, now_us);
@@ -459,15 +460,16 @@ Timeline Builder::Impl::build(bool live,
 
 Text Builder::Impl::render_healthy_period(std::int64_t from_us, std::int64_t to_us) const {
   Text text = format_text("No incidents for {}.",
-                          {{.text = format_duration(to_us - from_us), .evidence = {}}});
+                          {{.text = describe_duration(Duration(to_us - from_us)), .evidence = {}}});
   if (const std::optional<WriteTracker::Stats> stats = writes.stats_between(from_us, to_us)) {
     const std::string count = stats->count == 1
                                   ? "One write, latency"
                                   : fmt::format("{} writes, p50 latency", stats->count);
-    add_sentence(text,
-                 format_text("{} {}.",
-                             {{.text = count, .evidence = {}},
-                              {.text = format_duration(stats->p50_us), .evidence = {}}}));
+    add_sentence(
+        text,
+        format_text("{} {}.",
+                    {{.text = count, .evidence = {}},
+                     {.text = describe_duration(Duration(stats->p50_us)), .evidence = {}}}));
   }
   return text;
 }

@@ -2,6 +2,7 @@
 
 #include "cmd/cli/command.hpp"
 #include "cmd/cli/flag_values.hpp"
+#include "core/duration.hpp"
 
 #include <fmt/core.h>
 
@@ -21,8 +22,8 @@ auto duration_parser(Duration min) {
   return [min](const std::string& flag, const std::string& text) {
     const Duration duration = cli::parse_duration_flag(flag, text);
     if (duration < min || duration > duration_max) {
-      throw cli::UsageError(fmt::format(
-          "{}: {} is not between {} and a week", flag, text, cli::format_duration(min)));
+      throw cli::UsageError(
+          fmt::format("{}: {} is not between {} and a week", flag, text, format_duration(min)));
     }
     return duration;
   };

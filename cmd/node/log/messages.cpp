@@ -79,30 +79,6 @@ logging::Message disk_space_message(const replica::DiskSpaceChange& change) {
   return logging::Message{"disk is full; not voting or acknowledging entries until space is freed"};
 }
 
-std::string format_short_duration(Duration duration) {
-  using std::chrono::milliseconds, std::chrono::seconds, std::chrono::minutes;
-  if (duration < seconds(1)) {
-    return fmt::format("{} ms", duration / milliseconds(1));
-  }
-  if (duration < minutes(1)) {
-    const auto tenths = duration / milliseconds(100);
-    return fmt::format("{}.{} s", tenths / 10, tenths % 10);
-  }
-  if (duration < minutes(100)) {
-    return fmt::format("{} min", duration / minutes(1));
-  }
-  return fmt::format("{} h", duration / std::chrono::hours(1));
-}
-
-std::string duration_field(Duration duration) {
-  std::string text = format_short_duration(duration);
-  std::erase(text, ' ');
-  if (text.ends_with("min")) {
-    text.resize(text.size() - 2);
-  }
-  return text;
-}
-
 std::string nodes_field(const std::vector<NodeId>& nodes) {
   std::string text;
   for (const NodeId& node : nodes) {

@@ -20,12 +20,6 @@ std::map<NodeId, logging::Message> describe_member_changes(const Configuration& 
 // Returns the log message that reports that disk space is low, is exhausted or has recovered.
 logging::Message disk_space_message(const replica::DiskSpaceChange& change);
 
-// Formats a duration in one unit, rounded down: "812 ms", "1.5 s", "3 min", "2 h".
-std::string format_short_duration(Duration duration);
-
-// Formats a duration as a log field: "812ms", "1.5s", "3m".
-std::string duration_field(Duration duration);
-
 // Formats nodes as a log field: "node0,node1,node2".
 std::string nodes_field(const std::vector<NodeId>& nodes);
 

@@ -2,6 +2,7 @@
 
 #include "cmd/cli/logging/log.hpp"
 #include "cmd/node/log/messages.hpp"
+#include "core/duration.hpp"
 
 #include <fmt/core.h>
 
@@ -129,8 +130,8 @@ void OperatorLog::log_leader(const NodeId& leader,
   }
   if (leaderless_logged_at_) {
     leaderless_logged_at_.reset();
-    message.fields.emplace_back("leaderless_for",
-                                duration_field(event.time.mono - leader_contact_at_));
+    message.fields.emplace_back(
+        "leaderless_for", format_duration(round_duration(event.time.mono - leader_contact_at_)));
   }
   leaderless_since_.reset();
   last_leader_ = leader;
@@ -287,7 +288,7 @@ void OperatorLog::log_peer_loss(const NodeId& id,
 void OperatorLog::log_peer_recovery(const NodeId& id, Peer& peer, Duration outage, Instant now) {
   peer.recovery_logged_at = now;
   logging::Message message{peer.was_connected ? "peer is reachable again" : "connected to peer",
-                           {{"peer", id.text}, {"after", duration_field(outage)}}};
+                           {{"peer", id.text}, {"after", format_duration(round_duration(outage))}}};
   const std::string dedup_key = message.text + (peer.is_flapping ? " again" : "");
   if (peer.is_flapping) {
     message.fields.emplace_back("flapping", "true");
@@ -331,8 +332,9 @@ void OperatorLog::check_silent_peers(const std::vector<kv::MemberStatus>& member
     peer.silent_since = peer.silent_since.value_or(now - silence);
     if (now - *peer.silent_since >= thresholds_.peer_silent && !peer.silence_logged) {
       peer.silence_logged = true;
-      const logging::Message message{"peer is connected but not responding",
-                                     {{"silent_for", duration_field(now - *peer.silent_since)}}};
+      const logging::Message message{
+          "peer is connected but not responding",
+          {{"silent_for", format_duration(round_duration(now - *peer.silent_since))}}};
       log_peer_loss(id, peer, message, now);
     }
   }
@@ -399,7 +401,7 @@ logging::Message OperatorLog::no_leader_message(Duration duration) const {
     }
   }
   return logging::explained("no leader; writes are unavailable on this node",
-                            {{"duration", duration_field(duration)},
+                            {{"duration", format_duration(round_duration(duration))},
                              {"quorum", fmt::format("{}/{}", voters.size() / 2 + 1, voters.size())},
                              {"unreachable", nodes_field(unreachable)}});
 }
@@ -428,23 +430,25 @@ void OperatorLog::check_disk(const StatusSample& sample, Instant now) {
       now - *sample.writing_since >= thresholds_.stalled_write &&
       is_due(stalled_write_logged_at_, now)) {
     stalled_write_logged_at_ = now;
-    limiter_.submit("disk",
-                    logging::Level::warn,
-                    logging::explained("disk write is stalled",
-                                       {{"duration", duration_field(now - *sample.writing_since)}}),
-                    now);
+    limiter_.submit(
+        "disk",
+        logging::Level::warn,
+        logging::explained(
+            "disk write is stalled",
+            {{"duration", format_duration(round_duration(now - *sample.writing_since))}}),
+        now);
   }
   if (slow_writes_ == 0 || !is_due(slow_writes_logged_at_, now)) {
     return;
   }
   slow_writes_logged_at_ = now;
   const std::size_t count = std::exchange(slow_writes_, 0);
-  const logging::Message message =
-      logging::explained("slow disk writes",
-                         {{"count", count},
-                          {"threshold", duration_field(thresholds_.slow_write)},
-                          {"slowest", duration_field(std::exchange(slowest_write_, Duration{}))},
-                          {"hint", "measure the disk with `graftd node check`"}});
+  const logging::Message message = logging::explained(
+      "slow disk writes",
+      {{"count", count},
+       {"threshold", format_duration(round_duration(thresholds_.slow_write))},
+       {"slowest", format_duration(round_duration(std::exchange(slowest_write_, Duration{})))},
+       {"hint", "measure the disk with `graftd node check`"}});
   limiter_.submit("slow disk", logging::Level::warn, message, now);
 }
 

@@ -1,5 +1,7 @@
 #include "cmd/node/log/rate_limiter.hpp"
 
+#include "core/duration.hpp"
+
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -77,7 +79,7 @@ void RateLimiter::emit_deferred(Topic& topic, Instant now) {
   logging::Message message = *std::exchange(topic.deferred, std::nullopt);
   if (const auto delay = std::chrono::duration_cast<std::chrono::seconds>(now - topic.deferred_at);
       delay.count() >= 5) {
-    message.fields.emplace_back("delayed", fmt::format("{}s", delay.count()));
+    message.fields.emplace_back("delayed", format_duration(delay));
   }
   emit(topic, topic.level, std::move(message), std::move(topic.dedup_key), now);
 }

@@ -1,6 +1,7 @@
 #include "cmd/node/monitoring/request_log.hpp"
 
 #include "cmd/cli/logging/log.hpp"
+#include "core/duration.hpp"
 #include "net/grpc/call_stats.hpp"
 
 #include <fmt/core.h>
@@ -13,9 +14,6 @@ namespace graftd::node {
 namespace {
 
 logging::Fields request_fields(const net::RequestRecord& record) {
-  const auto milliseconds = [](Duration time) {
-    return fmt::format("{:.1f}ms", std::chrono::duration<double, std::milli>(time).count());
-  };
   const bool is_grpc = record.status < grpc::status_code_names.size();
   logging::Fields fields = {{"method", record.method},
                             {"key", record.key},
@@ -28,10 +26,10 @@ logging::Fields request_fields(const net::RequestRecord& record) {
                                      : std::to_string(record.status)},
                             {"request_bytes", record.request_bytes},
                             {"response_bytes", record.response_bytes},
-                            {"took", milliseconds(record.stages.total())}};
+                            {"took", format_duration(round_duration(record.stages.total()))}};
   for (std::size_t stage = 0; stage < stage_names.size() && !record.is_stream; ++stage) {
     fields.emplace_back(std::string(stage_names.at(stage)),
-                        milliseconds(record.stages.times.at(stage)));
+                        format_duration(round_duration(record.stages.times.at(stage))));
   }
   return fields;
 }

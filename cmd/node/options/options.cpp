@@ -8,6 +8,7 @@
 #include "cmd/node/options/flags.hpp"
 #include "cmd/node/options/limits.hpp"
 #include "cmd/node/options/sizing.hpp"
+#include "core/duration.hpp"
 #include "store/data_directory.hpp"
 
 #include <fmt/core.h>
@@ -92,8 +93,8 @@ void reconcile_timeouts(replica::Options& replica) {
     throw cli::UsageError(fmt::format(
         "-election-timeout {} is less than three times -heartbeat {}: a single lost heartbeat "
         "could start an election; raise -election-timeout or lower -heartbeat",
-        cli::format_duration(replica.election_timeout),
-        cli::format_duration(replica.heartbeat_interval)));
+        format_duration(replica.election_timeout),
+        format_duration(replica.heartbeat_interval)));
   }
   replica.broken_link_delay_max = std::min(replica.broken_link_delay_max, replica.election_timeout);
 }

@@ -11,6 +11,7 @@
 #include "cmd/node/options/sizing.hpp"
 #include "cmd/node/preflight/etcd_voters.hpp"
 #include "cmd/node/serving/client_server.hpp"
+#include "core/duration.hpp"
 #include "core/host_port.hpp"
 #include "net/encoding/json_text.hpp"
 #include "net/encoding/url_userinfo.hpp"
@@ -163,11 +164,6 @@ store::FileDescriptor open_temp_file(const std::string& directory) {
     }
   }
   return file;
-}
-
-std::string format_latency(Duration duration) {
-  const auto tenths = duration.count() / 100;
-  return fmt::format("{}.{} ms", tenths / 10, tenths % 10);
 }
 
 // The files of a running etcd can change while they are read.
@@ -426,15 +422,15 @@ Finding check_member(const HostPort& endpoint) {
             fmt::format("{} is reachable, but its clock is {}{} the local clock; synchronize both "
                         "with chrony or systemd-timesyncd",
                         address,
-                        nodelog::format_short_duration(std::chrono::abs(*offset)),
+                        describe_duration(std::chrono::abs(*offset)),
                         offset->count() > 0 ? " ahead of" : " behind")};
   }
   return {Severity::ok,
           fmt::format("{} is reachable{}",
                       address,
                       offset ? ", and its clock differs by less than " +
-                                   nodelog::format_short_duration(std::chrono::abs(*offset) +
-                                                                  std::chrono::milliseconds(1))
+                                   describe_duration(std::chrono::abs(*offset) +
+                                                     std::chrono::milliseconds(1))
                              : "")};
 }
 
@@ -739,8 +735,8 @@ Finding evaluate_fsync_latencies(std::vector<Duration> latencies, Duration elect
   const Duration slowest = latencies.back();
   const std::string summary = fmt::format("fsync latency over {} writes: p50 {}, max {}",
                                           latencies.size(),
-                                          format_latency(median),
-                                          format_latency(slowest));
+                                          describe_duration(median),
+                                          describe_duration(slowest));
   if (median > election_timeout / 2) {
     return {Severity::error,
             summary +

@@ -43,6 +43,7 @@ void log_selected_port(const char* listener, const net::ListenAddress& listen, s
   }
 }
 
+// Members compare their settings as text, so this notation must be the same in every release.
 std::string format_milliseconds(Duration duration) {
   return fmt::format("{}ms",
                      std::chrono::duration_cast<std::chrono::milliseconds>(duration).count());

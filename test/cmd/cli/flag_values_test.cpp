@@ -1,6 +1,7 @@
 #include "cmd/cli/flag_values.hpp"
 
 #include "cmd/cli/usage_error.hpp"
+#include "core/duration.hpp"
 
 #include <doctest/doctest.h>
 
@@ -36,14 +37,14 @@ TEST_CASE("a duration is one or more numbers with units") {
       {"1s", 1'000'000, "1s"},
       {"2m", 120'000'000, "2m"},
       {"1m30s", 90'000'000, "1m30s"},
-      {"1h2m3s4ms5us", 3'723'004'005, "1h2m3s4ms5us"},
-      {"1.5s", 1'500'000, "1s500ms"},
+      {"1h2m3s4ms5us", 3'723'004'005, "1h2m3.004005s"},
+      {"1.5s", 1'500'000, "1.5s"},
       {".5s", 500'000, "500ms"},
       {"0.000001s", 1, "1us"},
-      {"1.50ms", 1'500, "1ms500us"},
+      {"1.50ms", 1'500, "1.5ms"},
       {"90s", 90'000'000, "1m30s"},
       {"2000ns", 2, "2us"},
-      {"9223372036854775us", 9'223'372'036'854'775, "2562047h47m16s854ms775us"},
+      {"9223372036854775us", 9'223'372'036'854'775, "2562047h47m16.854775s"},
   };
   for (const Row& row : rows) {
     CAPTURE(row.text);

@@ -66,7 +66,7 @@ TEST_CASE("A brief loss of a leader that logs little may be a pause or a partiti
   lose_leader_briefly(cluster);
   cluster.advance_to(14'000);
   const Incident incident = cluster.builder.build_final().incidents.front();
-  CHECK(to_text(incident.title) == "node0 lost leadership. node2 took over after 0.50 s.");
+  CHECK(to_text(incident.title) == "node0 lost leadership. node2 took over after 500 ms.");
   CHECK(to_text(incident.explanation) ==
         "The cause is unknown. It may have been stalled or cut off. The system log (journalctl, "
         "dmesg) of node0 may show why.");
@@ -168,7 +168,7 @@ TEST_CASE("A member that reloads its state is reported as damaged, not as shut d
   cluster.observe(10'400, "node1", 2, Started{.had_data = true, .voters = {}});
   cluster.observe(10'500, "node1", 2, Following{"node0"});
   const Incident incident = cluster.builder.build_final().incidents.front();
-  CHECK(to_text(incident.title).starts_with("node1 reloaded its state and was back after 0.50 s."));
+  CHECK(to_text(incident.title).starts_with("node1 reloaded its state and was back after 500 ms."));
   CHECK(incident.cause == diagnosis::CauseCode::data_corrupt);
   CHECK(incident.level == Level::warn);
 }
@@ -189,7 +189,7 @@ TEST_CASE("A removed member that has no leader does not affect the incident") {
   cluster.observe(10'500, "node0", 2, Started{.had_data = true, .voters = {}});
   cluster.campaign(10'600, "node2", 3).elect(10'602, "node2", 3, {"node0"});
   CHECK(leader_incident_title(cluster) ==
-        "One of two nodes was down. Writes were unavailable for 0.60 s.");
+        "One of two nodes was down. Writes were unavailable for 600 ms.");
 }
 
 }  // namespace graftd::viz::timeline

@@ -6,29 +6,10 @@
 
 namespace graftd::viz::timeline {
 
-TEST_CASE("Durations are rounded to a human-readable precision") {
-  const auto text = [](double seconds) {
-    return format_duration(static_cast<std::int64_t>(seconds * 1e6));
-  };
-  CHECK(text(0.0001) == "less than 1 ms");
-  CHECK(text(0.036) == "36 ms");
-  CHECK(text(0.0996) == "0.10 s");
-  CHECK(text(0.676) == "0.68 s");
-  CHECK(text(0.999) == "1.0 s");
-  CHECK(text(9.07) == "9.1 s");
-  CHECK(text(9.97) == "10 s");
-  CHECK(text(74.8) == "75 s");
-  CHECK(text(89.7) == "90 s");
-  CHECK(text(90) == "2 minutes");
-  CHECK(text(600) == "10 minutes");
-  CHECK(text(7200) == "2 hours");
-  CHECK(text(200'000) == "2 days");
-}
-
-TEST_CASE("Whole-second timestamps yield a range of durations") {
-  const auto text = [](TimeRange from, TimeRange to) { return format_duration(elapsed(from, to)); };
-  CHECK(text({7'915'000, 7'915'000}, {13'000'000, 14'000'000}) == "5 to 6 s");
-  CHECK(text({44'700'000, 44'700'000}, {46'000'000, 47'000'000}) == "1.3 to 2.3 s");
+TEST_CASE("Imprecise times yield a range of durations") {
+  const auto text = [](TimeRange from, TimeRange to) { return describe_range(elapsed(from, to)); };
+  CHECK(text({7'915'000, 7'915'000}, {13'000'000, 14'000'000}) == "5.1 s to 6.1 s");
+  CHECK(text({44'700'000, 44'700'000}, {46'000'000, 47'000'000}) == "1.3 s to 2.3 s");
   CHECK(text({46'000'000, 47'000'000}, {46'000'000, 47'000'000}) == "up to 1.0 s");
   CHECK(text({1'000'000, 1'000'000}, {1'036'000, 1'036'000}) == "36 ms");
 }

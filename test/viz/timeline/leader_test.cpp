@@ -130,12 +130,12 @@ TEST_CASE("A leader isolated by an injected fault steps down and returns as a fo
       .observe(18'016, "node0", 3, Following{"node1"});
   cluster.observe(18'017, "node0", 3, LogTruncated{.first_index = 408, .count = 1});
   CHECK(cluster.last_incident_text() ==
-        "00:00:10 node0 was partitioned. node1 took over after 0.68 s.\n"
-        "         Writes were unavailable for 0.68 s. One uncommitted entry was truncated; no "
+        "00:00:10 node0 was partitioned. node1 took over after 680 ms.\n"
+        "         Writes were unavailable for 680 ms. One uncommitted entry was truncated; no "
         "committed write was lost.\n"
         "         Injected fault: graftd chaos isolate.\n"
-        "         +0.61 s  node0 stepped down. It had lost quorum.\n"
-        "         +0.68 s  node1 became leader in term 3, with the vote of node2.\n"
+        "         +610 ms  node0 stepped down. It had lost quorum.\n"
+        "         +680 ms  node1 became leader in term 3, with the vote of node2.\n"
         "         +8.0 s   node0 reconnected as a follower of node1. It truncated one entry that "
         "no other node had.\n");
 }

@@ -55,7 +55,7 @@ TEST_CASE("A silence is compared with the node's event rate at the time, not its
   return_to_node1(cluster, 10'600);
   cluster.advance_to(14'000);
   CHECK(leader_change_title(cluster) ==
-        "node0 was paused for 0.60 s. node1 took over after 0.40 s.");
+        "node0 was paused for 600 ms. node1 took over after 400 ms.");
 }
 
 TEST_CASE("A leader that kept emitting events was partitioned, even if it emits fewer later") {
@@ -73,7 +73,7 @@ TEST_CASE("A leader that responds to peers but emits no events has a stalled dis
   cluster.campaign(10'398, "node1", 3).elect(10'400, "node1", 3, {"node2"});
   // node0 is killed, and the events that it had not yet emitted are lost.
   cluster.observe(16'000, "node0", 3, Started{.had_data = true, .voters = {}});
-  CHECK(leader_change_title(cluster) == "node0 waited for its disk. node1 took over after 0.40 s.");
+  CHECK(leader_change_title(cluster) == "node0 waited for its disk. node1 took over after 400 ms.");
   CHECK(to_text(leader_change(cluster).explanation) ==
         "Likely a stalled or full disk: it responded to other nodes but emitted no events.");
 }
@@ -92,7 +92,7 @@ TEST_CASE("A leader's silence is not compared with its earlier event rate as a f
   cluster.campaign(10'298, "node1", 4).elect(10'300, "node1", 4, {"node2"});
   cluster.observe(10'350, "node0", 4, Following{"node1"});
   CHECK(to_text(cluster.builder.build_final().incidents.front().title) ==
-        "node0 was paused for 0.35 s. node1 took over after 0.30 s.");
+        "node0 was paused for 350 ms. node1 took over after 300 ms.");
 }
 
 TEST_CASE("Repeated failed elections are an incident even if there never was a leader") {
@@ -132,7 +132,7 @@ TEST_CASE("A leader is lost when a majority loses contact, not when one isolated
   cluster.start_three_nodes().advance_to(9'000);
   cluster.observe(9'500, "node2", 2, Following{});
   elect_node1(cluster);
-  CHECK(leader_change_title(cluster).ends_with("node1 took over after 0.40 s."));
+  CHECK(leader_change_title(cluster).ends_with("node1 took over after 400 ms."));
 }
 
 TEST_CASE("After a failed transfer, the leader remains leader until its followers lose contact") {
@@ -144,7 +144,7 @@ TEST_CASE("After a failed transfer, the leader remains leader until its follower
                   2,
                   LeadershipTransfer{.to = "node2", .phase = LeadershipTransfer::Phase::failed});
   elect_node1(cluster);
-  CHECK(leader_change_title(cluster).ends_with("node1 took over after 0.40 s."));
+  CHECK(leader_change_title(cluster).ends_with("node1 took over after 400 ms."));
 }
 
 TEST_CASE("Leadership ends when a member campaigns at the leader's request") {
@@ -170,7 +170,7 @@ TEST_CASE("A full disk is the cause of a transfer even if the same leader is ree
   cluster.observe(10'002, "node0", 3, RoleChanged{.role = Role::follower, .votes = {}});
   cluster.campaign(10'498, "node0", 4).elect(10'500, "node0", 4, {"node2"});
   CHECK(to_text(cluster.builder.build_final().incidents.front().title) ==
-        "The disk of node0 is full. node0 was elected again after 0.50 s.");
+        "The disk of node0 is full. node0 was elected again after 500 ms.");
 }
 
 TEST_CASE("When there are too many faults, the newest are kept") {
@@ -222,7 +222,7 @@ TEST_CASE("Observations logged after the shutdown message do not mark the proces
   cluster.observe(10'003, "node0", 2, Following{"node0"});
   cluster.lose_connection(10'010, "node1", "node0").lose_connection(10'010, "node2", "node0");
   elect_node1(cluster);
-  CHECK(leader_change_title(cluster) == "node0 was shut down. node1 took over after 0.40 s.");
+  CHECK(leader_change_title(cluster) == "node0 was shut down. node1 took over after 400 ms.");
   CHECK(count_leader_changes(cluster) == 1);
 }
 
@@ -234,7 +234,7 @@ TEST_CASE("A restarted leader that is waiting for a leader is no longer the lead
   cluster.observe(10'199, "node0", 2, Following{});
   cluster.observe(10'200, "node0", 2, Started{.had_data = true, .voters = {}});
   elect_node1(cluster);
-  CHECK(leader_change_title(cluster) == "node0 stopped. node1 took over after 0.40 s.");
+  CHECK(leader_change_title(cluster) == "node0 stopped. node1 took over after 400 ms.");
   CHECK(count_leader_changes(cluster) == 1);
 }
 
@@ -243,7 +243,7 @@ TEST_CASE("A leader whose connections break only after the election was paused")
   elect_node1(cluster);
   cluster.lose_connection(11'000, "node1", "node0", Connection::Loss::other);
   cluster.observe(12'000, "node0", 2, Started{.had_data = true, .voters = {}});
-  CHECK(leader_change_title(cluster) == "node0 was paused. node1 took over after 0.40 s.");
+  CHECK(leader_change_title(cluster) == "node0 was paused. node1 took over after 400 ms.");
 }
 
 TEST_CASE("A step-down for lost quorum remains the cause when the leader restarts later") {
@@ -272,7 +272,7 @@ TEST_CASE("A removed member that wins an election is reported as removed when it
       .campaign(9'900, "node1", 4)
       .elect(9'902, "node1", 4, {"node2"});
   CHECK(to_text(cluster.builder.build_final().incidents.front().title) ==
-        "node0 was removed on request. node1 took over after 0.30 s.");
+        "node0 was removed on request. node1 took over after 300 ms.");
 }
 
 TEST_CASE("Contact with a leader ends a follower's earlier period without one") {
@@ -283,7 +283,7 @@ TEST_CASE("Contact with a leader ends a follower's earlier period without one") 
   cluster.observe(8'920, "node1", 2, LeaderContact{});
   cluster.lose_connection(10'000, "node1", "node0").lose_connection(10'000, "node2", "node0");
   elect_node1(cluster);
-  CHECK(leader_change_title(cluster) == "node0 stopped. node1 took over after 0.40 s.");
+  CHECK(leader_change_title(cluster) == "node0 stopped. node1 took over after 400 ms.");
 }
 
 TEST_CASE("A majority paused at the same time is one incident with the correct duration") {
@@ -432,7 +432,7 @@ TEST_CASE("A timer that seems to precede a restart does not show that the old pr
   elect_node1(cluster);
   cluster.observe(10'600, "node0", 2, Started{.had_data = true, .voters = {}});
   cluster.observe(10'599, "node0", 0, Following{});
-  CHECK(leader_change_title(cluster) == "node0 stopped. node1 took over after 0.40 s.");
+  CHECK(leader_change_title(cluster) == "node0 stopped. node1 took over after 400 ms.");
 }
 
 TEST_CASE("Refused connections do not prove that members without events have stopped") {

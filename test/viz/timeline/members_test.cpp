@@ -215,7 +215,7 @@ TEST_CASE("Client latencies describe the impact of an incident and each healthy 
   cluster.observe(10'010, "", 0, ClientWrite{.duration_us = 170'000});
   const Timeline timeline = cluster.build_live(11'000);
   CHECK(to_text(timeline.incidents.front().impact) ==
-        "Writes waited 0.17 s at most; none was lost.");
+        "Writes waited 170 ms at most; none was lost.");
   REQUIRE(timeline.healthy_periods.size() == 1);
   CHECK(to_text(timeline.healthy_periods.front().text) ==
         "No incidents for 9.8 s. 240 writes, p50 latency 2 ms.");

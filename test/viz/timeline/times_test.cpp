@@ -13,7 +13,7 @@ TEST_CASE("A leader's pause lasts from the loss of contact until its next event"
   cluster.campaign(10'398, "node1", 3).elect(10'400, "node1", 3, {"node2"});
   cluster.observe(18'900, "node0", 3, Following{"node1"});
   CHECK(cluster.last_incident_text().find(
-            "node0 was paused for 9.0 s. node1 took over after 0.50 s.") != std::string::npos);
+            "node0 was paused for 9.0 s. node1 took over after 500 ms.") != std::string::npos);
 }
 
 TEST_CASE("The start of a follower's pause is known to within one second") {

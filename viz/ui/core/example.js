@@ -12,7 +12,7 @@ export const EXAMPLE = {
   incidents: [{
     id: "example", from: AT, to: AT + 9_106_000, kind: "leader-stopped", level: "warn",
     title: ["node0 stopped. node2 took over after 36 ms."],
-    impact: ["Writes waited ", { t: "0.17 s", strong: true },
+    impact: ["Writes waited ", { t: "170 ms", strong: true },
       " at most. No committed write was lost; one client saw its connection break."],
     before: states("leader 2", "follower 2", "follower 2"),
     steps: [
