@@ -236,7 +236,11 @@ class Session {
     writer_.reload();
     check_cluster(header.cluster_id());
     const bool is_new = writer_.files().empty() || shared_.history_break;
-    is_new ? follower_.emplace(revision, time) : follower_.emplace(read_tail(), revision);
+    if (is_new) {
+      follower_.emplace(revision, time);
+    } else {
+      follower_.emplace(read_tail(), revision);
+    }
     published_ = follower_->revision();
     published_time_ = follower_->time();
     follower_->on_read(revision, time);

@@ -74,18 +74,25 @@ void Connection::connect() {
     connected_ = true;
     error_code ignored;
     socket_.set_option(tcp::no_delay(true), ignored);
-    certificates_ ? handshake() : write();
+    if (certificates_) {
+      handshake();
+    } else {
+      write();
+    }
   });
 }
 
 void Connection::handshake() {
-  socket_.async_handshake(
-      certificates_,
-      tls::Role::client,
-      targets_[target_index_].server_name,
-      [this](const tls::HandshakeResult& result) {
-        result.status == tls::HandshakeResult::Status::established ? write() : fail({}, "refused");
-      });
+  socket_.async_handshake(certificates_,
+                          tls::Role::client,
+                          targets_[target_index_].server_name,
+                          [this](const tls::HandshakeResult& result) {
+                            if (result.status == tls::HandshakeResult::Status::established) {
+                              write();
+                            } else {
+                              fail({}, "refused");
+                            }
+                          });
 }
 
 void Connection::write() {

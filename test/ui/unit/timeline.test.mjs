@@ -133,7 +133,7 @@ test("an ongoing invariant violation stays open in preference to newer incidents
 test("durations are formatted in a unit that suits their length", () => {
   const input = [440, 3000, 36_000, 99_600, 680_000, 9_100_000, 75e6, 600e6, 7200e6, 3 * 86400e6];
   assert.deepEqual(input.map((us) => formatDuration(us).replace("\u00a0", " ")),
-    ["0.4 ms", "3 ms", "36 ms", "0.10 s", "0.68 s", "9.1 s", "75 s", "10 minutes", "2 hours", "3 days"]);
+    ["0.4 ms", "3 ms", "36 ms", "100 ms", "680 ms", "9.1 s", "75 s", "10 minutes", "2 hours", "3 days"]);
 });
 
 test("a time includes its date if it is on another day", () => {

@@ -67,13 +67,13 @@ const UNITS = /** @type {const} */ ([[90e6, 1e6, "s"], [90 * 60e6, 60e6, "minute
   [36 * 3600e6, 3600e6, "hours"], [Infinity, 86400e6, "days"]]);
 
 /**
- * Formats a duration as "0.4 ms", "36 ms", "0.68 s", "9.1 s", "75 s" or "10 minutes".
+ * Formats a duration as "0.4 ms", "36 ms", "680 ms", "9.1 s", "75 s" or "10 minutes".
  * @param {number} us
  */
 export function formatDuration(us) {
   if (us < 9950) return `${Math.round(us / 100) / 10}\u00a0ms`;
-  if (us < 99_500) return `${Math.round(us / 1000)}\u00a0ms`;
-  if (us < 9_950_000) return `${(us / 1e6).toFixed(us < 995_000 ? 2 : 1)}\u00a0s`;
+  if (us < 999_500) return `${Math.round(us / 1000)}\u00a0ms`;
+  if (us < 9_950_000) return `${(us / 1e6).toFixed(1)}\u00a0s`;
   const [, unitUs, name] = UNITS.find(([below]) => us < below) ?? UNITS[3];
   return `${Math.round(us / unitUs)}\u00a0${name}`;
 }
