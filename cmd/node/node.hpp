@@ -11,23 +11,24 @@
 // it:
 //
 //   1. options/          Flags, environment and -config file become an Options.
-//   2. process.hpp       Process opens the client port (client_server.hpp), which rejects requests
+//   2. process.hpp       Process opens the client port (serving/client_server.hpp), which rejects
+//   requests
 //                        at first.
 //   3. cluster/          open_store() recovers the data directory, and creates or joins a cluster
 //                        as core/formation decides.
 //   4. running_node.hpp  RunningNode opens the peer port and runs the replica on the event loop.
-//   5. shutdown.hpp      Shutdown drains requests and stops the loop.
+//   5. serving/          Shutdown drains requests and stops the loop.
 //
 // A node that may have to leave its cluster for another one repeats steps 2 to 5 in the same
-// process. `graftd node check` runs only step 1 and the checks in preflight.hpp.
+// process. `graftd node check` runs only step 1 and the checks in preflight/preflight.hpp.
 //
 // The files in this folder build on options/, cluster/, monitoring/ (metrics and health reports)
 // and log/ (the messages of a running node), which include none of them.
 //
 // The replica and the peer connections are used only on the thread of the event loop, called "the
 // loop" in this module. Blocking work runs elsewhere and posts its result to the loop: log and
-// snapshot writes (disk_threads.hpp) and queries to other nodes (background_task.hpp). Client
-// connections may have threads of their own (-http-threads).
+// snapshot writes (storage/disk_threads.hpp) and queries to other nodes
+// (cluster/background_task.hpp). Client connections may have threads of their own (-http-threads).
 //
 // The exit code is 0 after a signal or a removal from the cluster, 1 if the node cannot run, 2 for
 // an invalid configuration, 3 if no member responded in time, and 4 if the cluster rejected the

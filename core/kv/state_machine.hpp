@@ -27,18 +27,18 @@
 // Revisions. A new store is at revision 1. Each command that changes at least one key adds 1, and
 // all its changes share that revision. Revisions are not log indexes: a no-op or a lease grant uses
 // an index but no revision. Each key has a value, a create revision, a modification revision, a
-// version (its number of puts) and an optional lease. KeyMap (key_map.hpp) holds the current keys.
-// Keys are in memory, and large values on disk (value.hpp).
+// version (its number of puts) and an optional lease. KeyMap (mvcc/key_map.hpp) holds the current
+// keys. Keys are in memory, and large values on disk (mvcc/value.hpp).
 //
-// History (history.hpp). The MVCC history is an undo log, in which each change holds the value that
-// it replaced. A key's value at revision R is in its first change after R, or in the KeyMap if
+// History (mvcc/history.hpp). The MVCC history is an undo log, in which each change holds the value
+// that it replaced. A key's value at revision R is in its first change after R, or in the KeyMap if
 // there is none. Below, reading `a` at revision 2 finds the change at 3 and returns "x". A watch is
 // a cursor into the same list.
 //
 //   revision   2: put a=x    3: put a=y    4: put b=z    5: delete a
 //   old value  none          x             none          y               KeyMap: b=z
 //
-// Each revision also has a time and an author (stamp.hpp), which last as long as its changes.
+// Each revision also has a time and an author (mvcc/stamp.hpp), which last as long as its changes.
 // inspection.hpp lists these changes for operators, and adds up the size of the data by prefix.
 //
 // Reads (read_view.hpp). Range reads and read-only transactions see one revision and run in slices,
@@ -48,8 +48,8 @@
 // new reads and watches of older revisions fail. Each member frees the memory later, in batches.
 // This is unrelated to compaction of the Raft log.
 //
-// Quota (quota.hpp). Applying an entry rejects a write that would take the live data beyond the
-// cluster's quota, and compacts the history if it no longer fits beside the live data.
+// Quota (quota/quota.hpp). Applying an entry rejects a write that would take the live data beyond
+// the cluster's quota, and compacts the history if it no longer fits beside the live data.
 //
 // Transactions (transaction.hpp). A Txn is "if all comparisons are true, run these operations, else
 // those". Every member executes it when its entry is applied. It can compare or delete all
