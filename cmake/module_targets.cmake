@@ -13,8 +13,9 @@ endif()
 
 # No user notices the speed of these modules, so they are compiled with -Og, in about half the time of
 # -O2. The server, the load generator, and vizor's parsers and checkers keep -O2.
-set(graftd_cold cmd/restore cmd/cert cmd/chaos cmd/cli cmd/client cmd/demo cmd/etcd cmd/help
-                cmd/vizor viz/server viz/sources viz/timeline)
+set(graftd_cold cmd/archive cmd/cert cmd/chaos cmd/cli cmd/client cmd/demo cmd/etcd cmd/help
+                cmd/restore cmd/vizor net/health net/metrics viz/diagnosis viz/revert
+                viz/server viz/sources viz/timeline viz/values)
 set(graftd_cold_options $<$<CONFIG:RelWithDebInfo>:-Og> $<$<CONFIG:RelWithDebInfo>:-g0>)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   list(APPEND graftd_cold_options -Wno-maybe-uninitialized) # false positives at -Og
@@ -23,12 +24,12 @@ endif()
 # The third-party libraries of each top-level directory and of individual modules.
 set(external_store graftd_fmt graftd_sqlite3 Threads::Threads)
 set(external_net graftd_fmt graftd_asio Boost::json graftd_openssl)
-set(external_viz graftd_net_common graftd_fmt graftd_asio Boost::json ZLIB::ZLIB)
+set(external_viz graftd_net_encoding graftd_fmt graftd_asio Boost::json ZLIB::ZLIB)
 set(external_cmd graftd_asio Boost::json CLI11::CLI11 graftd_logging)
 set(external_graftd_store_state Boost::headers)
 set(external_graftd_store_etcd Boost::json graftd_openssl graftd_messages)
 set(external_graftd_store_archive ZLIB::ZLIB)
-set(external_graftd_net_common ${SHARED_crypt})
+set(external_graftd_net_auth ${SHARED_crypt})
 set(external_graftd_net_http2 graftd_nghttp2)
 set(external_graftd_net_grpc ZLIB::ZLIB)
 set(external_graftd_net_etcd graftd_messages)
@@ -66,9 +67,9 @@ function(graftd_library name directory)
     endif()
     if(top MATCHES "core|store" OR directory MATCHES "net/auth")
       set(headers std)
-    elseif(directory MATCHES "^(viz/sim|net/tcp|net/diagnosis|net/legible)$")
+    elseif(directory MATCHES "^(net/encoding|net/health|net/tcp)$")
       set(headers json)
-    elseif(top STREQUAL "net" OR ARGN MATCHES "graftd_net_(http|tls)|graftd_cmd_cli")
+    elseif(top STREQUAL "net" OR ARGN MATCHES "graftd_net_(etcdclient|http|tls)|graftd_cmd_cli")
       set(headers asio)
     else()
       set(headers json)

@@ -7,8 +7,8 @@
 #include "cmd/client/options.hpp"
 #include "cmd/client/subcommands.hpp"
 #include "cmd/subcommands.hpp"
+#include "net/encoding/url_userinfo.hpp"
 #include "net/http/served_by_header.hpp"
-#include "net/url_userinfo.hpp"
 
 #include <fmt/core.h>
 
@@ -83,7 +83,7 @@ int run_on_archive(const Subcommand& subcommand,
                    const Options& options,
                    const cli::Streams& streams) {
   cli::Progress progress(streams, "Reading " + options.from);
-  archive::Reader reader(options.from, options.at, options.since, progress.callback());
+  viz::archive::Reader reader(options.from, options.at, options.since, progress.callback());
   if (!options.at.is_latest() && !reader.moment().caveat.empty()) {
     progress.clear();
     streams.err << "graftd client: " << reader.moment().caveat << "\n";

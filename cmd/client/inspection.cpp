@@ -4,8 +4,9 @@
 #include "cmd/cli/output.hpp"
 #include "cmd/cli/usage_error.hpp"
 #include "cmd/client/subcommands.hpp"
+#include "core/duration.hpp"
 #include "core/json_writer.hpp"
-#include "net/activity.hpp"
+#include "net/clients/activity.hpp"
 #include "net/http/served_by_header.hpp"
 
 #include <boost/json.hpp>
@@ -28,9 +29,7 @@ std::string size_cell(const json::object& object, std::string_view name) {
 }
 
 std::string time_cell(const json::object& object, std::string_view name) {
-  const double milliseconds = static_cast<double>(number_field(object, name)) / 1000;
-  return milliseconds < 1000 ? fmt::format("{:.0f}ms", milliseconds)
-                             : fmt::format("{:.1f}s", milliseconds / 1000);
+  return format_duration(round_duration(Duration(number_field(object, name))));
 }
 
 // Returns the IDs of the members by their advertised client addresses.
@@ -80,7 +79,9 @@ std::string format_loads(const std::vector<json::object>& loads, bool of_clients
   }
   for (const json::object& load : loads) {
     std::string prefix = bytes_field(load, "prefix");
-    prefix = !prefix.empty() ? prefix : load.contains("prefix") ? "(all keys)" : "-";
+    if (prefix.empty()) {
+      prefix = load.contains("prefix") ? "(all keys)" : "-";
+    }
     rows.push_back({of_clients ? client_of(load).describe() : prefix,
                     cli::field_text(load, "requests"),
                     size_cell(load, "bytes"),
@@ -191,11 +192,14 @@ int run_du(Context& context) {
   if (!context.options.at.is_latest() && context.archive == nullptr) {
     throw cli::UsageError("du -at requires -from, because a member adds up only its latest state");
   }
-  const std::string query =
-      fmt::format("prefix={}&limit={}{}",
-                  http::percent_encode(context.operands.empty() ? "" : context.operands.front()),
-                  context.options.limit != 0 ? context.options.limit : 30,
-                  context.options.local ? "&level=local" : "");
+  std::string query = "prefix=";
+  if (!context.operands.empty()) {
+    query += http::percent_encode(context.operands.front());
+  }
+  query += fmt::format("&limit={}", context.options.limit != 0 ? context.options.limit : 30);
+  if (context.options.local) {
+    query += "&level=local";
+  }
   return report_read(
       context,
       context.cluster.call("GET", "/v1/usage", query, "", cli::RequestKind::read),
@@ -265,7 +269,10 @@ int run_top(Context& context) {
   for (const std::string& failure : failures) {
     context.streams.err << "graftd client: " << failure << "\n";
   }
-  return failures.empty() ? 0 : members.empty() && !is_denied ? exit_unavailable : exit_failure;
+  if (failures.empty()) {
+    return 0;
+  }
+  return members.empty() && !is_denied ? exit_unavailable : exit_failure;
 }
 
 }  // namespace graftd::client

@@ -4,9 +4,9 @@
 #include "core/ascii.hpp"
 #include "core/json_writer.hpp"
 #include "core/time_format.hpp"
-#include "net/base64.hpp"
+#include "net/encoding/base64.hpp"
 #include "net/http/message.hpp"
-#include "net/legible/value.hpp"
+#include "viz/values/value.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/core.h>
@@ -68,20 +68,21 @@ cli::CallResult read_page(cli::ClusterClient& cluster,
                                          query.keys_only ? "&keys" : "",
                                          read_parameters(query.at, query.local));
   const std::string with_after = target + "&after=" + http::percent_encode(after);
-  const bool uses_url = !after.empty() && with_after.size() <= query_bytes_max;
-  return cluster.call("GET",
-                      "/v1/kv",
-                      uses_url ? with_after : target,
-                      uses_url ? "" : after,
-                      cli::RequestKind::read);
+  if (!after.empty() && with_after.size() <= query_bytes_max) {
+    return cluster.call("GET", "/v1/kv", with_after, "", cli::RequestKind::read);
+  }
+  return cluster.call("GET", "/v1/kv", target, after, cli::RequestKind::read);
 }
 
 }  // namespace
 
 std::string read_parameters(const store::archive::When& at, bool local) {
-  const std::string point = at.revision ? fmt::format("&revision={}", at.revision->value)
-                            : at.time   ? "&at=" + format_rfc3339_us(*at.time)
-                                        : "";
+  std::string point;
+  if (at.revision) {
+    point = fmt::format("&revision={}", at.revision->value);
+  } else if (at.time) {
+    point = "&at=" + format_rfc3339_us(*at.time);
+  }
   return point + (local ? "&level=local" : "");
 }
 
@@ -89,7 +90,7 @@ void print_value(Context& context, const std::string& key, const std::string& va
   if (!context.options.decodes) {
     return cli::print_value(context.streams, value);
   }
-  const legible::Description description = legible::describe(key, value);
+  const viz::values::Description description = viz::values::describe(key, value);
   context.streams.out << "# " << escape_controls(description.title);
   for (const std::string& line : description.lines) {
     context.streams.out << "\n" << escape_controls(line);

@@ -3,11 +3,12 @@
 #include "cmd/cli/flag_values.hpp"
 #include "cmd/cli/logging/log.hpp"
 #include "cmd/cli/logging/recurring_warnings.hpp"
-#include "cmd/node/auth.hpp"
-#include "cmd/node/client_server.hpp"
 #include "cmd/node/options/sizing.hpp"
 #include "cmd/node/running_node.hpp"
-#include "net/clock.hpp"
+#include "cmd/node/serving/auth.hpp"
+#include "cmd/node/serving/client_server.hpp"
+#include "core/duration.hpp"
+#include "net/loop/clock.hpp"
 #include "net/service/errors.hpp"
 
 #include <boost/asio/io_context.hpp>
@@ -65,12 +66,21 @@ StartStage opening_stage(const store::DataDirectory& directory) {
       loaded == 0 ? size + " to read" : fmt::format("{} of {}", cli::format_bytes(loaded), size)};
 }
 
+const char* recovery_stage_name(const kv::StatusResponse& status) {
+  if (!status.leader) {
+    return "waiting for a leader";
+  }
+  if (status.integrity.condition > Condition::degraded) {
+    return "waiting for a repair, which can need the other voters to run";
+  }
+  if (status.caught_up) {
+    return "waiting for the other voters to join";
+  }
+  return "catching up with the leader";
+}
+
 StartStage recovery_stage(const kv::StatusResponse& status) {
-  const char* name = !status.leader ? "waiting for a leader"
-                     : status.integrity.condition > Condition::degraded
-                         ? "waiting for a repair, which can need the other voters to run"
-                     : status.caught_up ? "waiting for the other voters to join"
-                                        : "catching up with the leader";
+  const char* name = recovery_stage_name(status);
   return {name,
           fmt::format("applied entry {} of {}",
                       status.applied_index.value,
@@ -137,11 +147,11 @@ void Process::Impl::log_progress_after(Duration delay, const store::DataDirector
       return;
     }
     const StartStage stage = node_ ? recovery_stage(node_->status()) : opening_stage(directory);
-    const auto elapsed = (net::instant_now() - started_at_) / std::chrono::seconds(1);
+    const auto elapsed = std::chrono::floor<std::chrono::seconds>(net::instant_now() - started_at_);
     logging::log_info("still starting",
                       {{"stage", stage.name},
                        {"progress", stage.progress},
-                       {"elapsed", fmt::format("{}s", elapsed)}});
+                       {"elapsed", format_duration(elapsed)}});
     log_progress_after(std::min(2 * delay, progress_interval_max), directory);
   });
 }

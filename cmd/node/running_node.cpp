@@ -3,12 +3,13 @@
 #include "cmd/cli/flag_values.hpp"
 #include "cmd/cli/logging/log.hpp"
 #include "cmd/cli/system_info.hpp"
-#include "cmd/node/backup_file.hpp"
 #include "cmd/node/monitoring/run_history.hpp"
 #include "cmd/node/node.hpp"
 #include "cmd/node/options/addresses.hpp"
 #include "cmd/node/options/certificates.hpp"
-#include "net/diagnosis/member_report.hpp"
+#include "cmd/node/storage/backup_file.hpp"
+#include "core/duration.hpp"
+#include "net/health/member_report.hpp"
 #include "net/rest/chaos.hpp"
 #include "store/values/file_cell.hpp"
 
@@ -66,22 +67,22 @@ nodelog::OperatorLog::Thresholds make_log_thresholds(const Options& options) {
 void log_node_start(const Options& options,
                     const raft::Identity& identity,
                     const std::string& mode) {
-  logging::log_info(
-      "started graftd",
-      {{"version", GRAFTD_VERSION},
-       {"mode", mode},
-       {"data_dir", options.data_directory},
-       {"cluster", identity.cluster.text},
-       {"incarnation", std::to_string(identity.incarnation.value)},
-       {"client_address", format_listen_addresses(options.http_listen)},
-       {"peer_address", identity.raft_address},
-       {"tls", options.client_uses_tls() ? "true" : "false"},
-       {"quota", cli::format_bytes(options.configured_quota_bytes())},
-       {"memory_quota", cli::format_bytes(options.quota_bytes)},
-       {"hint",
-        options.loopback_only
-            ? "listening on loopback only; use -certs or -insecure to accept remote connections"
-            : ""}});
+  const char* hint =
+      options.loopback_only
+          ? "listening on loopback only; use -certs or -insecure to accept remote connections"
+          : "";
+  logging::log_info("started graftd",
+                    {{"version", GRAFTD_VERSION},
+                     {"mode", mode},
+                     {"data_dir", options.data_directory},
+                     {"cluster", identity.cluster.text},
+                     {"incarnation", std::to_string(identity.incarnation.value)},
+                     {"client_address", format_listen_addresses(options.http_listen)},
+                     {"peer_address", identity.raft_address},
+                     {"tls", options.client_uses_tls() ? "true" : "false"},
+                     {"quota", cli::format_bytes(options.configured_quota_bytes())},
+                     {"memory_quota", cli::format_bytes(options.quota_bytes)},
+                     {"hint", hint}});
 }
 
 // `known_members` also has the members that an uncommitted entry removes, as after
@@ -107,19 +108,19 @@ std::string describe_shared_settings(const Options& options) {
   return fmt::format(
       "election-timeout={} heartbeat-interval={} max-request-bytes={} max-txn-ops={} "
       "auto-compaction-retention={} quota-backend-bytes={} client-tls={} client-cert-auth={}",
-      cli::format_duration(replica.election_timeout),
-      cli::format_duration(replica.heartbeat_interval),
+      format_duration(replica.election_timeout),
+      format_duration(replica.heartbeat_interval),
       replica.request_bytes_max,
       options.etcd_txn_ops_max,
       replica.history_revisions > 0 ? std::to_string(replica.history_revisions)
-                                    : cli::format_duration(replica.history_retention),
+                                    : format_duration(replica.history_retention),
       options.strict_quota_bytes,
       options.client_uses_tls(),
       options.requires_client_certificate());
 }
 
-bool is_filling_fast(const diagnosis::MemberReport& report) {
-  return std::ranges::count(report.limits, "quota", &diagnosis::LimitUse::name) > 0;
+bool is_filling_fast(const health::MemberReport& report) {
+  return std::ranges::count(report.limits, "quota", &health::LimitUse::name) > 0;
 }
 
 bool is_record_damaged(const store::DataDirectory& directory) {
@@ -223,8 +224,11 @@ RunningNode::RunningNode(const Options& options,
 
 void RunningNode::start(OpenedStore& opened) {
   peers_.call([this](peers::Network& network) { network.listen(options_.raft_listen); });
-  auth_.start(opened.stores.knows_users ? std::optional(std::exchange(logged_auth_, {}))
-                                        : std::nullopt);
+  std::optional<kv::AuthRecord> known_auth;
+  if (opened.stores.knows_users) {
+    known_auth = std::exchange(logged_auth_, {});
+  }
+  auth_.start(known_auth);
   member_.connect(std::move(opened.known_members));
   member_.publish(*liveness_.member);
   refresh_members();
@@ -357,7 +361,8 @@ peers::Callbacks RunningNode::peer_callbacks() {
               [this](const NodeId& peer) { replica_loop_.step(raft::MessageArriving{peer}); },
           .on_link = [this](const NodeId& peer,
                             peers::LinkState link,
-                            const std::string& reason) { on_link(peer, link, reason); },
+                            DialError error,
+                            const std::string& reason) { on_link(peer, link, error, reason); },
           .on_drop =
               [this](const raft::Message& message, const std::string& reason) {
                 stats_.on_message_dropped(reason);
@@ -370,10 +375,13 @@ peers::Callbacks RunningNode::peer_callbacks() {
           .on_fault =
               [this](event::Body body) {
                 if (const auto* begin = std::get_if<event::FaultBegin>(&body)) {
-                  logging::log_warning("fault injected",
-                                       {{"kind", begin->kind}, {"id", begin->id}});
+                  logging::log_at(logging::Level::warn,
+                                  logging::explained("fault injected",
+                                                     {{"kind", begin->kind}, {"id", begin->id}}));
                 } else if (const auto* end = std::get_if<event::FaultEnd>(&body)) {
-                  logging::log_warning("fault ended", {{"kind", end->kind}, {"id", end->id}});
+                  logging::log_at(
+                      logging::Level::warn,
+                      logging::explained("fault ended", {{"kind", end->kind}, {"id", end->id}}));
                 }
                 emit(std::move(body));
                 report_change_soon();
@@ -420,13 +428,16 @@ void RunningNode::write_log(raft::LogWrite&& write) {
   });
 }
 
-void RunningNode::on_link(const NodeId& peer, peers::LinkState link, const std::string& reason) {
+void RunningNode::on_link(const NodeId& peer,
+                          peers::LinkState link,
+                          DialError error,
+                          const std::string& reason) {
   operator_log_.on_link_change(peer, link, reason, net::instant_now());
   if (replica_.configuration().contains(peer)) {
     report_change_soon();
   }
-  if (options_.policy.etcd_log_lines && link == peers::LinkState::up &&
-      !std::exchange(has_logged_link_, true)) {
+  if (options_.policy.etcd_log_lines && link == peers::LinkState::up && !has_logged_link_) {
+    has_logged_link_ = true;
     logging::log_unfiltered("established TCP streaming connection with remote peer",
                             {{"peer", peer.text}});
   }
@@ -441,8 +452,10 @@ void RunningNode::on_link(const NodeId& peer, peers::LinkState link, const std::
       member_.on_link_rejected();
       [[fallthrough]];
     case peers::LinkState::unreachable:
-      emit(event::PeerConnection{
-          .peer = peer, .state = std::string(peers::name_of(link)), .error = reason});
+      emit(event::PeerConnection{.peer = peer,
+                                 .state = std::string(peers::name_of(link)),
+                                 .error = reason,
+                                 .error_code = error});
       return;
   }
 }
@@ -473,8 +486,9 @@ void RunningNode::report_health(const kv::StatusResponse& status, Timestamps now
   });
   for (const auto& [peer, link] : links) {
     if (const auto ahead = link.clock_offset / std::chrono::seconds(1); ahead > 0) {
-      logging::log_persistent_warning("peer clock is ahead",
-                                      {{"peer", peer.text}, {"ahead", fmt::format("{}s", ahead)}});
+      logging::log_persistent_warning(logging::explained(
+          "peer clock is ahead",
+          {{"peer", peer.text}, {"ahead", format_duration(std::chrono::seconds(ahead))}}));
     }
   }
   report_ =
@@ -517,9 +531,10 @@ void RunningNode::publish_report() {
 }
 
 void RunningNode::report_change_soon() {
-  if (std::exchange(is_report_outdated_, true)) {
+  if (is_report_outdated_) {
     return;
   }
+  is_report_outdated_ = true;
   change_timer_.expires_after(change_report_delay);
   change_timer_.async_wait([this](error_code error) {
     if (error || shutdown_.in_progress()) {
@@ -553,7 +568,7 @@ void RunningNode::bypass_slow_disk(event::NodeStat stat, Instant sampled_at) {
   stat_timer_.expires_after(stat_delay_max);
   stat_timer_.async_wait([this, stat = std::move(stat), sampled_at](error_code error) {
     if (error || shutdown_.in_progress() ||
-        (events_sent_until_ >= sampled_at && stat.sync_us_max < diagnosis::slow_fsync_us)) {
+        (events_sent_until_ >= sampled_at && stat.sync_us_max < health::slow_fsync_us)) {
       return;
     }
     const Timestamps now = net::timestamps_now();
@@ -570,9 +585,9 @@ void RunningNode::on_tick() {
   const Timestamps time = read_clock();
   const Instant now = time.mono;
   const kv::StatusResponse status = replica_.status(now);
-  client_server_.on_tick(now,
-                         std::exchange(ticked_term_, status.term) != status.term ||
-                             !status.leader || status.is_recovering);
+  const bool is_new_term = ticked_term_ != status.term;
+  ticked_term_ = status.term;
+  client_server_.on_tick(now, is_new_term || !status.leader || status.is_recovering);
   largest_prefix_.on_tick(now, is_filling_fast(report_));
   report_health(status, time);
   liveness_.last_tick = now;
@@ -654,7 +669,7 @@ http::Response RunningNode::damage_value(const std::string& key) {
   } else {
     return http::json_error(400, "bad_request", "this node has no such key, or its value is empty");
   }
-  logging::log_warning("fault injected", {{"kind", "damage"}});
+  logging::log_at(logging::Level::warn, logging::explained("fault injected", {{"kind", "damage"}}));
   scrubber_.hurry();
   return http::json_response(
       200, place.file != nullptr ? R"({"damaged":"disk"})" : R"({"damaged":"memory"})");

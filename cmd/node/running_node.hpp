@@ -17,22 +17,22 @@
 //   nodelog::OperatorLog   log messages about leaders, members, peers and the disk
 //   Shutdown               the order in which the node stops
 
-#include "cmd/node/auth.hpp"
-#include "cmd/node/client_server.hpp"
-#include "cmd/node/disk_threads.hpp"
-#include "cmd/node/heap_maintainer.hpp"
-#include "cmd/node/local_member.hpp"
+#include "cmd/node/cluster/local_member.hpp"
 #include "cmd/node/log/operator_log.hpp"
 #include "cmd/node/log/sd_notify.hpp"
 #include "cmd/node/monitoring/health_reporter.hpp"
 #include "cmd/node/monitoring/netem.hpp"
 #include "cmd/node/process.hpp"
-#include "cmd/node/scrubber.hpp"
-#include "cmd/node/shutdown.hpp"
+#include "cmd/node/serving/auth.hpp"
+#include "cmd/node/serving/client_server.hpp"
+#include "cmd/node/serving/shutdown.hpp"
 #include "cmd/node/stats.hpp"
+#include "cmd/node/storage/disk_threads.hpp"
+#include "cmd/node/storage/heap_maintainer.hpp"
+#include "cmd/node/storage/scrubber.hpp"
 #include "core/replica/replica_loop.hpp"
-#include "net/clock.hpp"
-#include "net/lazy_timer.hpp"
+#include "net/loop/clock.hpp"
+#include "net/loop/lazy_timer.hpp"
 #include "net/peers/network_thread.hpp"
 #include "net/sinks/recent_events.hpp"
 #include "net/sinks/stream.hpp"
@@ -118,7 +118,10 @@ class RunningNode {
   SubmitFunction internal_submit();
 
   void write_log(raft::LogWrite&& write);
-  void on_link(const NodeId& peer, peers::LinkState link, const std::string& reason);
+  void on_link(const NodeId& peer,
+               peers::LinkState link,
+               DialError error,
+               const std::string& reason);
   void on_rejected_peer(const std::string& remote, const std::string& reason);
   Timestamps read_clock();
   void on_tick();
@@ -144,7 +147,7 @@ class RunningNode {
   bool has_logged_ready_ = false;
   bool has_logged_link_ = false;
   Term ticked_term_;  // At the previous tick.
-  diagnosis::MemberReport report_;
+  health::MemberReport report_;
   event::NodeStat stat_;  // Of the latest tick.
   bool is_report_outdated_ = false;
   bool is_disk_short_ = false;  // Belongs to the log writer's thread.

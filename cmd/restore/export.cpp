@@ -3,15 +3,16 @@
 #include "cmd/cli/past.hpp"
 #include "cmd/cli/quoting.hpp"
 #include "cmd/cli/system_info.hpp"
-#include "cmd/node/backup_file.hpp"
 #include "cmd/node/cluster/etcd_directory.hpp"
 #include "cmd/node/cluster/open_store.hpp"
+#include "cmd/node/storage/backup_file.hpp"
 #include "cmd/subcommands.hpp"
 #include "core/json_writer.hpp"
 #include "core/time_format.hpp"
 #include "store/archive/state.hpp"
 #include "store/etcd/fence.hpp"
 #include "store/private_file.hpp"
+#include "store/state/earlier_layout.hpp"
 #include "store/state/salvage.hpp"
 #include "store/state/value_files.hpp"
 #include "store/state/wipe.hpp"
@@ -92,6 +93,8 @@ void require_complete_store(const store::DataDirectory& directory, const ExportF
   try {
     directory.check_format();
     record = node::read_record(directory);
+  } catch (const store::EarlierFormatError&) {
+    throw;
   } catch (const store::StoreError&) {
     if (!flags.salvage) {
       throw;
@@ -133,6 +136,7 @@ FinalState read_state(const std::string& member,
   };
   try {
     store::DataDirectory directory(copy.path());
+    store::state::reject_earlier_layout(directory);
     if (!flags.salvage) {
       return store::state::read_final_state(directory);
     }
@@ -162,22 +166,25 @@ void print_result(const FinalState& state,
   for (const boost::json::value& loss : losses) {
     std::cout << "Damage: " << escape_controls(loss.get_string()) << "\n";
   }
+  const std::string of_cluster =
+      state.cluster.text.empty() ? "" : " of cluster " + escape_controls(state.cluster.text);
   std::cout << fmt::format(
-      "Exported {} {}{} at revision {} to {}.\nThe log ends at term {}, index "
-      "{}.\n{}\n",
+      "Exported {} {}{} at revision {} to {}.\nThe log ends at term {}, index {}.\n",
       state.store.size(),
       state.store.size() == 1 ? "key" : "keys",
-      state.cluster.text.empty() ? "" : " of cluster " + escape_controls(state.cluster.text),
+      of_cluster,
       revision,
       file,
       state.position.term.value,
-      state.position.index.value,
-      losses.empty()
-          ? "To lose no write, stop all members and export each. Take the file with the highest "
-            "term "
-            "and, among those, the highest index, and restore that one file on every member."
-          : "This file may be incomplete, so prefer the export of an undamaged member. On etcd, "
-            "restore it with --bump-revision and --mark-compacted.");
+      state.position.index.value);
+  if (losses.empty()) {
+    std::cout
+        << "To lose no write, stop all members and export each. Take the file with the highest "
+           "term and, among those, the highest index, and restore that one file on every member.\n";
+  } else {
+    std::cout << "This file may be incomplete, so prefer the export of an undamaged member. On "
+                 "etcd, restore it with --bump-revision and --mark-compacted.\n";
+  }
 }
 
 void reject_file_inside(const std::string& directory, const std::string& file) {

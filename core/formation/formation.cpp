@@ -56,10 +56,13 @@ Survey Formation::begin_survey(Instant now, const View& view) {
   surveyed_at_ = now;
   queried_entry_ = view.disputed_entry;
   if (!searching_since_) {
-    searching_since_ = hopeful_at_ = now;
+    searching_since_ = now;
+    hopeful_at_ = now;
   }
   if (view.etcd) {
-    etcd_members_ = etcd_members_.empty() ? view.etcd->members : etcd_members_;
+    if (etcd_members_.empty()) {
+      etcd_members_ = view.etcd->members;
+    }
     std::vector<Endpoint> endpoints = update_etcd_peers(*view.etcd);
     std::ranges::copy(own_endpoints(), std::back_inserter(endpoints));
     return {.endpoints = endpoints, .timeout = survey_timeout};
@@ -88,13 +91,15 @@ Survey Formation::begin_survey(Instant now, const View& view) {
   std::ranges::copy(dialers_, std::back_inserter(endpoints));
   std::set<Endpoint> distinct(endpoints.begin(), endpoints.end());
   distinct.erase({""});
+  const std::string call_back = view.is_running && prefers_name() ? settings_.peer_address : "";
+  const Duration timeout = is_starting && last_rule_ == Rule::listen && !settings_.force
+                               ? start_survey_timeout
+                               : survey_timeout;
   return {.endpoints = {distinct.begin(), distinct.end()},
           .query = {.entry_index = view.disputed_entry.value_or(Position{}).index,
                     .cluster = view.cluster,
-                    .call_back = view.is_running && prefers_name() ? settings_.peer_address : ""},
-          .timeout = is_starting && last_rule_ == Rule::listen && !settings_.force
-                         ? start_survey_timeout
-                         : survey_timeout};
+                    .call_back = call_back},
+          .timeout = timeout};
 }
 
 // While it catches up, a node passes through configurations from before it was added.
@@ -168,7 +173,8 @@ Decision Formation::confirm(Instant now, Decision decision) {
     }
     return decision;
   }
-  if (std::exchange(suspected_rule_, decision.rule) != decision.rule) {
+  if (suspected_rule_ != decision.rule) {
+    suspected_rule_ = decision.rule;
     suspected_since_ = now;
   }
   if (now - suspected_since_ < confirmation_period) {
@@ -377,7 +383,6 @@ bool Formation::admits(const View& view, const Query& query, bool is_sender_trus
 Query Formation::join_query(const Decision& decision, kv::JoinRequest self) const {
   self.member_id = decision.member_id;
   self.add_only = true;
-  kv::adapt_quota(self, decision.evidence.configuration);
   const auto& places = decision.evidence.configuration.unstarted;
   if (const auto place = places.find(record_.etcd_member_id);
       place != places.end() && !place->second.peer_urls.empty()) {
@@ -415,7 +420,8 @@ raft::LogWrite append_first_entries(raft::RecoveredLog& log,
   Position last = log.entries.empty() ? log.base : position_of(log.entries.back());
   const Term term = std::max(log.hard_state.term, last.term).next();
   raft::LogWrite write;
-  write.hard_state = log.hard_state = {term, std::nullopt};
+  log.hard_state = {term, std::nullopt};
+  write.hard_state = log.hard_state;
   const auto append = [&](const Payload& payload) {
     write.entries.push_back({.index = last.index.next(),
                              .term = term,

@@ -5,8 +5,8 @@
 #include "core/entry.hpp"
 #include "core/kv/auth_guard.hpp"
 #include "core/kv/auth_record.hpp"
-#include "core/kv/key_map.hpp"
-#include "core/kv/quota.hpp"
+#include "core/kv/mvcc/key_map.hpp"
+#include "core/kv/quota/quota.hpp"
 #include "core/kv/transaction.hpp"
 #include "core/types.hpp"
 
@@ -97,8 +97,8 @@ struct CompactHistory {
 };
 
 // A command that records how long leases have gone without a keep-alive, so that the next leader
-// can continue the countdown (core/replica/lease_countdown.hpp). Times are on the lease clock,
-// which runs only while a leader is in contact with a quorum (Leases::clock()).
+// can continue the countdown (core/replica/leases/lease_countdown.hpp). Times are on the lease
+// clock, which runs only while a leader is in contact with a quorum (Leases::clock()).
 struct LeaseCheckpoint {
   Duration clock{};  // The lease clock when the checkpoint was taken.
   Index as_of{};     // The leader's applied index; leases granted after it are not changed.

@@ -121,8 +121,14 @@ void write_join(ByteWriter& out, const JoinRequest& join) {
   out.text(join.http_address);
   out.varint(join.storage_id.value);
   out.boolean(join.stay_learner);
-  out.byte(static_cast<std::uint8_t>((join.add_only ? add_only_flag : 0) |
-                                     (join.disk_quota_bytes != 0 ? has_disk_quota_flag : 0)));
+  std::uint8_t flags = 0;
+  if (join.add_only) {
+    flags |= add_only_flag;
+  }
+  if (join.disk_quota_bytes != 0) {
+    flags |= has_disk_quota_flag;
+  }
+  out.byte(flags);
   if (join.disk_quota_bytes != 0) {
     out.varint(join.disk_quota_bytes);
   }
@@ -347,16 +353,6 @@ std::uint64_t approximate_bytes(const Request& request) {
                  [](const auto&) -> std::uint64_t { return 0; },
              },
              request);
-}
-
-void adapt_quota(JoinRequest& join, const Configuration& configuration) {
-  if (configuration.version < 2) {
-    const NodeId* limiting = find_limiting_member(configuration);
-    const std::uint64_t current =
-        limiting != nullptr ? configuration.find(*limiting)->quota_bytes : 0;
-    join.quota_bytes = std::max(join.quota_bytes, std::min(current, join.disk_quota_bytes));
-    join.disk_quota_bytes = 0;
-  }
 }
 
 }  // namespace graftd::kv

@@ -3,7 +3,7 @@
 #include "core/ensure.hpp"
 #include "core/kv/command.hpp"
 #include "core/kv/deferred_reads.hpp"
-#include "core/kv/freed_value.hpp"
+#include "core/kv/mvcc/freed_value.hpp"
 #include "core/kv/txn_apply.hpp"
 
 #include <utility>
@@ -36,7 +36,12 @@ StateMachine::ApplyResult StateMachine::apply_plain(const Payload& payload) {
         put(revision, order++, key, value);
         changed = true;
       },
-      [&](std::string_view key) { changed = delete_key(revision, order++, key) || changed; });
+      [&](std::string_view key) {
+        if (delete_key(revision, order, key)) {
+          changed = true;
+        }
+        ++order;
+      });
   ensure(valid, "a committed entry is decodable");
   if (changed) {
     revision_ = revision;
@@ -74,8 +79,11 @@ StateMachine::ApplyResult StateMachine::apply_decoded(Index index, std::string_v
     version_ = change->configuration.version;
     quota_.set_limit(change->configuration);
   } else if (const auto* set_alarm = std::get_if<SetAlarm>(&*command)) {
-    set_alarm->is_active ? quota_.alarms().raise(set_alarm->alarm)
-                         : quota_.alarms().disarm(set_alarm->alarm);
+    if (set_alarm->is_active) {
+      quota_.alarms().raise(set_alarm->alarm);
+    } else {
+      quota_.alarms().disarm(set_alarm->alarm);
+    }
   } else if (!std::holds_alternative<OpenSession>(*command)) {
     leases_.apply(std::get<LeaseCheckpoint>(*command));
   }
@@ -124,6 +132,8 @@ const VersionedValue* StateMachine::find(std::string_view key) const {
 }
 
 void StateMachine::record_change(KeyChange change, const VersionedValue* written) {
+  const std::uint32_t replaced_bytes =
+      change.old_value ? stored_bytes(change.key.size(), change.old_value->value.size()) : 0;
   unsaved_.push_back(
       {.key = change.key,
        .versioned = written != nullptr
@@ -131,8 +141,7 @@ void StateMachine::record_change(KeyChange change, const VersionedValue* written
                         : VersionedValue{.value = {}, .mod_revision = change.revision},
        .deleted = change.deleted,
        .order = change.order,
-       .replaced_bytes =
-           change.old_value ? stored_bytes(change.key.size(), change.old_value->value.size()) : 0});
+       .replaced_bytes = replaced_bytes});
   unsaved_cost_ += approximate_bytes(change.key, unsaved_.back().versioned);
   if (history_.add(std::move(change), stamp_)) {
     unsaved_.back().stamp = history_.stamps().of(unsaved_.back().revision());
@@ -338,7 +347,12 @@ KeyValueMap SnapshotView::next(const StateMachine& store, std::uint64_t bytes_ma
         from_preserved ? preserved_.begin()->second : item->versioned;
     const bool is_omitted = !value || value->mod_revision >= before_;
     const std::uint64_t item_bytes = is_omitted ? 0 : approximate_bytes(key, value);
-    if (is_omitted ? ++omitted > omitted_max : bytes > 0 && bytes + item_bytes > bytes_max) {
+    if (is_omitted) {
+      ++omitted;
+      if (omitted > omitted_max) {
+        return chunk;
+      }
+    } else if (bytes > 0 && bytes + item_bytes > bytes_max) {
       return chunk;
     }
     bytes += item_bytes;
@@ -357,6 +371,17 @@ KeyValueMap SnapshotView::next(const StateMachine& store, std::uint64_t bytes_ma
   }
   finished_ = true;
   return chunk;
+}
+
+void load_predecessor(StateMachine& store, const KeyVersion& change) {
+  const VersionedValue* old = store.find(change.key);
+  if (old != nullptr && old->mod_revision == change.revision()) {
+    return;
+  }
+  const std::uint64_t version = change.deleted ? 1 : change.versioned.metadata.version - 1;
+  VersionedValue placeholder{{}, change.revision().prev(), {.version = version}};
+  replace_with_placeholder(placeholder);
+  store.load_compacted({change.key, std::move(placeholder), version == 0});
 }
 
 }  // namespace graftd::kv

@@ -27,12 +27,6 @@ bool is_allowed_during_corrupt_alarm(const Operation* operation) {
          (revoke != nullptr && revoke->as_of != Index{});
 }
 
-// Such a grant fails in cluster version 1, except in etcd's log, whose requests have no index.
-bool grants_reserved_id(Index index, const std::vector<const Operation*>& operations) {
-  const auto* grant = operations.empty() ? nullptr : std::get_if<GrantLeaseOp>(operations.front());
-  return grant != nullptr && grant->id == lease_granted_in_txn && index != Index{};
-}
-
 }  // namespace
 
 // Checks that a key may be attached to `lease_id`. `grant` is the transaction's own grant, or null.
@@ -89,9 +83,13 @@ TxnError StateMachine::validate(const std::vector<const Operation*>& operations,
             [&](const RangeOp& op) {
               const bool is_compacted =
                   op.revision != Revision{} && op.revision < history_.compacted();
-              return op.revision > revision_ ? TxnError::future_revision
-                     : is_compacted          ? TxnError::compacted
-                                             : TxnError::none;
+              if (op.revision > revision_) {
+                return TxnError::future_revision;
+              }
+              if (is_compacted) {
+                return TxnError::compacted;
+              }
+              return TxnError::none;
             },
             [](const DeleteRangeOp&) { return TxnError::none; },
             [&](const RevokeLeaseOp& op) {
@@ -208,7 +206,7 @@ std::optional<bool> TxnExecution::evaluate(const StateMachine& store,
   }
   if (!comparison_) {
     comparison_.emplace(comparison, store.revision_);
-    comparison_->loadable_bytes = store.version() >= 2 ? loadable_bytes_ : UINT64_MAX;
+    comparison_->loadable_bytes = has_work_limits() ? loadable_bytes_ : UINT64_MAX;
   }
   if (!comparison_->advance(store, budget)) {
     return std::nullopt;
@@ -221,10 +219,13 @@ std::optional<bool> TxnExecution::evaluate(const StateMachine& store,
   return is_true;
 }
 
+// A request from etcd's log, which has no index, must have the effect that it had on etcd.
+bool TxnExecution::has_work_limits() const { return index_ != Index{}; }
+
 bool TxnExecution::has_too_many_visits(const StateMachine& store) const {
   const std::uint64_t pass =
       store.size() + WorkBudget::scan_units(store.quota().status().live_bytes);
-  return (visits_ > visits_max + passes_max * pass || loadable_bytes_ == 0) && store.version() >= 2;
+  return (visits_ > visits_max + passes_max * pass || loadable_bytes_ == 0) && has_work_limits();
 }
 
 // Every delete looks up each key in its range that another operation names.
@@ -250,9 +251,8 @@ void TxnExecution::count_repeated_visits(const StateMachine& store) {
 }
 
 TxnError TxnExecution::validate(const StateMachine& store) {
-  if (store.version() < 2) {
-    return grants_reserved_id(index_, operations_) ? TxnError::lease_exists
-                                                   : store.validate(operations_, guard_);
+  if (!has_work_limits()) {
+    return store.validate(operations_, guard_);
   }
   std::uint64_t copied_bytes = 0;
   std::size_t deletes = 0;
@@ -267,9 +267,13 @@ TxnError TxnExecution::validate(const StateMachine& store) {
   if (deletes > 1) {
     count_repeated_visits(store);
   }
-  return has_too_many_visits(store)        ? TxnError::too_many_visits
-         : copied_bytes > copied_bytes_max ? TxnError::too_many_copies
-                                           : store.validate(operations_, guard_);
+  if (has_too_many_visits(store)) {
+    return TxnError::too_many_visits;
+  }
+  if (copied_bytes > copied_bytes_max) {
+    return TxnError::too_many_copies;
+  }
+  return store.validate(operations_, guard_);
 }
 
 void TxnExecution::prepare_writes(StateMachine& store) {
@@ -290,10 +294,11 @@ void TxnExecution::prepare_writes(StateMachine& store) {
       }
     } else if (const auto* grant = std::get_if<GrantLeaseOp>(step.operation)) {
       const LeaseId proposed = frame_.txn->new_lease_id;
-      granted_lease_ =
-          grant->id != LeaseId{}
-              ? grant->id
-              : store.unused_lease_id(proposed != LeaseId{} ? proposed : LeaseId{index_.value});
+      granted_lease_ = grant->id;
+      if (granted_lease_ == LeaseId{}) {
+        granted_lease_ =
+            store.unused_lease_id(proposed != LeaseId{} ? proposed : LeaseId{index_.value});
+      }
       store.leases_.grant(granted_lease_, grant->ttl, index_, guard_.owner);
       *step.result = GrantLeaseResult{granted_lease_, grant->ttl};
     } else if (const auto* revoke = std::get_if<RevokeLeaseOp>(step.operation)) {

@@ -1,31 +1,32 @@
 #include "core/replica/replica.hpp"
 
+#include "core/duration.hpp"
 #include "core/ensure.hpp"
 #include "core/kv/response_size.hpp"
 #include "core/overloaded.hpp"
 #include "core/raft/raft.hpp"
-#include "core/replica/admission_control.hpp"
-#include "core/replica/applied_state.hpp"
-#include "core/replica/auto_compactor.hpp"
-#include "core/replica/errors.hpp"
-#include "core/replica/forwarder.hpp"
+#include "core/replica/auto_trace.hpp"
+#include "core/replica/base/applied_state.hpp"
+#include "core/replica/base/errors.hpp"
+#include "core/replica/base/payloads.hpp"
 #include "core/replica/leader_tracker.hpp"
-#include "core/replica/lessor.hpp"
-#include "core/replica/membership_controller.hpp"
-#include "core/replica/payloads.hpp"
-#include "core/replica/pending_requests.hpp"
-#include "core/replica/proposer.hpp"
-#include "core/replica/quota_monitor.hpp"
-#include "core/replica/read_service.hpp"
-#include "core/replica/read_views.hpp"
-#include "core/replica/request_tracer.hpp"
-#include "core/replica/request_traits.hpp"
-#include "core/replica/responder.hpp"
-#include "core/replica/snapshot_manager.hpp"
-#include "core/replica/snapshot_sender.hpp"
-#include "core/replica/trace/auto_trace.hpp"
-#include "core/replica/txn_result_reader.hpp"
-#include "core/replica/watch_hub.hpp"
+#include "core/replica/leases/lessor.hpp"
+#include "core/replica/membership/membership_controller.hpp"
+#include "core/replica/quota/auto_compactor.hpp"
+#include "core/replica/quota/quota_monitor.hpp"
+#include "core/replica/reads/read_service.hpp"
+#include "core/replica/reads/read_views.hpp"
+#include "core/replica/reads/txn_result_reader.hpp"
+#include "core/replica/requests/admission_control.hpp"
+#include "core/replica/requests/pending_requests.hpp"
+#include "core/replica/requests/request_tracer.hpp"
+#include "core/replica/requests/request_traits.hpp"
+#include "core/replica/requests/responder.hpp"
+#include "core/replica/snapshots/snapshot_manager.hpp"
+#include "core/replica/snapshots/snapshot_sender.hpp"
+#include "core/replica/watches/watch_hub.hpp"
+#include "core/replica/writes/forwarder.hpp"
+#include "core/replica/writes/proposer.hpp"
 
 #include <algorithm>
 #include <map>
@@ -529,18 +530,22 @@ void Replica::Impl::on_snapshot_written(StepContext& ctx, const SnapshotWritten&
 void Replica::Impl::on_values_loaded(StepContext& ctx, const ValuesLoaded& loaded) {
   if (loaded.load == apply_load_) {
     has_apply_load_failed_ = loaded.has_failed;
-    apply_load_ = loaded.has_failed ? apply_load_ : nullptr;
-    next_search_ = loaded.has_failed
-                       ? std::min(next_search_, ctx.now.mono + options_.election_timeout)
-                       : next_search_;
+    if (loaded.has_failed) {
+      next_search_ = std::min(next_search_, ctx.now.mono + options_.election_timeout);
+    } else {
+      apply_load_ = nullptr;
+    }
   }
   const kv::Error failure = loaded.has_failed ? damaged_value_error() : kv::Error{};
   if (const auto write = input_loads_.extract(loaded.load);
       write && pending_.contains(write.mapped())) {
     pending_.set_phase(write.mapped(), phase::Queued{});
     pending_.mark_inputs_intact(write.mapped());
-    loaded.has_failed ? responder_.respond(ctx, write.mapped(), failure)
-                      : dispatch(ctx, write.mapped());
+    if (loaded.has_failed) {
+      responder_.respond(ctx, write.mapped(), failure);
+    } else {
+      dispatch(ctx, write.mapped());
+    }
   }
   read_views_.on_loaded(ctx, loaded, failure);
   snapshot_sender_.on_loaded(ctx, loaded);
@@ -617,10 +622,11 @@ void Replica::Impl::warn_clock_skew(StepContext& ctx, const raft::Message& messa
   if (clock_warnings_.size() >= clock_warnings_max) {
     return;
   }
-  if (std::exchange(clock_warnings_[message.from], message.id.incarnation) ==
-      message.id.incarnation) {
+  Incarnation& warned = clock_warnings_[message.from];
+  if (warned == message.id.incarnation) {
     return;
   }
+  warned = message.id.incarnation;
   const std::int64_t ahead_us = message.hlc.us - ctx.now.wall.time_since_epoch().count();
   on_external_event(ctx,
                     event::LogLine{.level = "error",
@@ -628,7 +634,8 @@ void Replica::Impl::warn_clock_skew(StepContext& ctx, const raft::Message& messa
                                    .message = "peer clock is ahead; events may be misordered",
                                    .fields = {{"peer", message.from.text},
                                               {"ahead", std::to_string(ahead_us / 1'000'000) + "s"},
-                                              {"hint", "synchronize both clocks with NTP"}}});
+                                              {"hint", "synchronize both clocks with NTP"}},
+                                   .code = event::log_codes::clock_ahead});
 }
 
 // ---- Damage ----
@@ -658,8 +665,9 @@ bool Replica::Impl::scrub(std::uint64_t bytes) {
 
 void Replica::Impl::on_damage(StepContext& ctx, const DamageFound& damage) {
   if (damage.fault == Fault::values) {
-    read_error_ =
-        damaged_keys_.empty() && !damage.description.empty() ? damage.description : read_error_;
+    if (damaged_keys_.empty() && !damage.description.empty()) {
+      read_error_ = damage.description;
+    }
     next_search_ = std::max(search_allowed_at_, ctx.now.mono);
     return;
   }
@@ -705,7 +713,9 @@ void Replica::Impl::search_damage(StepContext& ctx) {
                         "the disk has a damaged value for " + damaged_keys_ +
                             (read_error_.empty() ? "" : " (" + read_error_ + ")"));
   }
-  if (std::exchange(has_apply_load_failed_, false) && apply_load_ != nullptr) {
+  const bool had_load_failed = has_apply_load_failed_;
+  has_apply_load_failed_ = false;
+  if (had_load_failed && apply_load_ != nullptr) {
     ctx.out.loads.push_back(apply_load_);  // The disk may have failed only for a moment.
     integrity_.on_apply_blocked();
     if (integrity_.may_serve() && !damaged_keys_.empty()) {
@@ -727,12 +737,14 @@ kv::Error Replica::Impl::damaged_value_error() const {
   if (!integrity_.may_serve()) {
     return out_of_service_error(integrity_.condition());
   }
+  if (damaged_keys_.empty()) {
+    return {kv::ErrorCode::unavailable,
+            "this member could not read a value from its disk; try again"};
+  }
+  const std::string advice(blocked_index_ > state_.index() ? blocked_entry_advice
+                                                           : damaged_values_advice);
   return {kv::ErrorCode::unavailable,
-          damaged_keys_.empty()
-              ? "this member could not read a value from its disk; try again"
-              : "this member has a damaged value for " + damaged_keys_ + "; " +
-                    std::string(blocked_index_ > state_.index() ? blocked_entry_advice
-                                                                : damaged_values_advice)};
+          "this member has a damaged value for " + damaged_keys_ + "; " + advice};
 }
 
 void Replica::Impl::take_digest(StepContext& ctx) {
@@ -754,7 +766,9 @@ void Replica::Impl::check_integrity(StepContext& ctx) {
   take_digest(ctx);
   integrity_.advance(ctx, state_.store().has_corrupt_alarm());
   take_digest(ctx);  // The leader may just have started a comparison.
-  if (std::exchange(is_serving_, integrity_.may_serve()) && !is_serving_) {
+  const bool was_serving = is_serving_;
+  is_serving_ = integrity_.may_serve();
+  if (was_serving && !is_serving_) {
     stop_serving(ctx);
   }
   ctx.out.must_reload = integrity_.condition() == Condition::reloading;
@@ -1182,7 +1196,8 @@ void Replica::Impl::time_slice(StepContext& ctx, const Entry& entry) {
   }
   const Duration took = ctx.now.mono - sliced_entry_.started_at;
   const bool is_finished = !state_.is_applying();
-  if (++sliced_entry_.slices < slow_entry_slices) {
+  ++sliced_entry_.slices;
+  if (sliced_entry_.slices < slow_entry_slices) {
     return;
   }
   if (is_finished) {
@@ -1199,7 +1214,7 @@ void Replica::Impl::time_slice(StepContext& ctx, const Entry& entry) {
                       .message = is_finished ? "slow log entry delayed later writes"
                                              : "slow log entry is still being applied",
                       .fields = {{"index", std::to_string(entry.index.value)},
-                                 {"took", std::to_string(took.count() / 1000) + "ms"}}};
+                                 {"took", format_duration(round_duration(took))}}};
   if (const SharedAuthor author = kv::stamp_of(entry.payload).author) {
     line.fields.emplace_back("user", author->user);
     line.fields.emplace_back("client", author->is_lease_expiry ? "lease expiry" : author->address);

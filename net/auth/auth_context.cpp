@@ -4,8 +4,8 @@
 #include "core/ensure.hpp"
 #include "core/entry.hpp"
 #include "core/overloaded.hpp"
-#include "core/replica/request_traits.hpp"
-#include "net/password_hash.hpp"
+#include "core/replica/requests/request_traits.hpp"
+#include "net/auth/password_hash.hpp"
 
 #include <fmt/core.h>
 
@@ -165,7 +165,11 @@ void AuthContext::authenticate(AuthCallback done, Duration timeout) {
   }
   const Instant deadline = authorizer_.now() + timeout;
   auto resume = [self = shared_from_this(), done = std::move(done)](const AuthResult& failure) {
-    failure ? done(failure) : self->refresh_and_authenticate(done);
+    if (failure) {
+      done(failure);
+    } else {
+      self->refresh_and_authenticate(done);
+    }
   };
   if (required_source() == AuthSource::cluster) {
     return authorizer_.refresh_state(deadline, std::move(resume));
@@ -186,7 +190,11 @@ void AuthContext::refresh_and_authenticate(AuthCallback done) {
   }
   authorizer_.try_refresh_state(
       requester(), [self = shared_from_this(), done = std::move(done)](const AuthResult& failure) {
-        failure ? done(failure) : self->finish_authentication(done);
+        if (failure) {
+          done(failure);
+        } else {
+          self->finish_authentication(done);
+        }
       });
 }
 
@@ -212,16 +220,21 @@ std::shared_ptr<AuthContext> AuthContext::requiring(RequiredPermission required)
 
 Requester AuthContext::requester() const {
   const net::ClientAccount* client = credentials_.account.get();
+  const auto penalty = client != nullptr ? client->failed_logins() : 0;
   return {
       .user = user_,
       .address = client != nullptr ? client->address() : without_port(credentials_.remote_address),
       .connection = credentials_.remote_address,
-      .penalty = client != nullptr ? client->failed_logins() : 0};
+      .penalty = penalty};
 }
 
 // A permission that was just granted may not have been applied on this member yet.
 bool AuthContext::claim_refresh_before_denial(const kv::Error& denial) {
-  return denial.code == kv::ErrorCode::forbidden && !std::exchange(has_refreshed_, true);
+  if (denial.code != kv::ErrorCode::forbidden || has_refreshed_) {
+    return false;
+  }
+  has_refreshed_ = true;
+  return true;
 }
 
 void AuthContext::finish_authentication(const AuthCallback& done) {
@@ -283,10 +296,14 @@ void AuthContext::describe_access(const KeyAccess& access) {
   const auto& [reads, writes] = std::tie(access.read_ranges, access.write_ranges);
   meter_->record().is_write |= !writes.empty() || access.grants_lease;
   const auto scan = std::ranges::find_if_not(reads, kv::is_one_key);
-  const kv::KeyRange* range = scan != reads.end() ? &*scan
-                              : !writes.empty()   ? &writes.front()
-                              : !reads.empty()    ? &reads.back()
-                                                  : nullptr;
+  const kv::KeyRange* range = nullptr;
+  if (scan != reads.end()) {
+    range = &*scan;
+  } else if (!writes.empty()) {
+    range = &writes.front();
+  } else if (!reads.empty()) {
+    range = &reads.back();
+  }
   if (range != nullptr) {
     meter_->set_range(range->from, range->to, kv::is_one_key(*range));
   }
@@ -510,20 +527,33 @@ void AuthContext::resubmit(PendingRequest&& pending) {
   const bool has_newer_state = authorizer_.current_state().revision > pending.auth_revision;
   AuthCallback next = [self = shared_from_this(),
                        pending = std::move(pending)](const AuthResult& error) mutable {
-    error ? pending.done(make_response(*error)) : self->authorize(std::move(pending));
+    if (error) {
+      pending.done(make_response(*error));
+    } else {
+      self->authorize(std::move(pending));
+    }
   };
   auto identify = [self = shared_from_this(), next = std::move(next)](const AuthResult& failure) {
     const bool is_unidentified = self->has_token() && self->user_.empty();
-    is_unidentified && !failure ? self->finish_authentication(next) : next(failure);
+    if (is_unidentified && !failure) {
+      self->finish_authentication(next);
+    } else {
+      next(failure);
+    }
   };
-  has_newer_state ? identify(std::nullopt)
-                  : authorizer_.refresh_state(deadline, std::move(identify));
+  if (has_newer_state) {
+    identify(std::nullopt);
+  } else {
+    authorizer_.refresh_state(deadline, std::move(identify));
+  }
 }
 
 // ---- Revocation and audit log ----
 
 void AuthContext::on_access_revoked(std::function<void(const kv::Error&)> callback) {
-  if (!std::exchange(on_access_revoked_, std::move(callback))) {
+  const bool is_registered = on_access_revoked_ != nullptr;
+  on_access_revoked_ = std::move(callback);
+  if (!is_registered) {
     authorizer_.register_stream(shared_from_this());
   }
 }

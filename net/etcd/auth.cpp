@@ -2,7 +2,7 @@
 
 #include "net/auth/auth_edits.hpp"
 #include "net/auth/auth_operations.hpp"
-#include "net/password_hash.hpp"
+#include "net/auth/password_hash.hpp"
 
 #include <fmt/core.h>
 
@@ -79,7 +79,11 @@ struct AuthCall {
     auth::read_auth_state(op, [call = *this, fill](const auth::ActiveAuthState& active) {
       ProtoResponse response;
       const auth::AuthResult error = fill(active, response);
-      error ? call.op.fail(*error) : call.send_response(std::move(response));
+      if (error) {
+        call.op.fail(*error);
+      } else {
+        call.send_response(std::move(response));
+      }
     });
   }
 
@@ -123,9 +127,13 @@ auth::AuthResult authorize_lookup(auth::AuthContext& client,
 
 void write_permission(pb::Permission& out, const auth::KeyGrant& grant) {
   const std::string zero(1, '\0');
-  out.set_permtype(!grant.write ? pb::Permission::READ
-                   : grant.read ? pb::Permission::READWRITE
-                                : pb::Permission::WRITE);
+  if (!grant.write) {
+    out.set_permtype(pb::Permission::READ);
+  } else if (grant.read) {
+    out.set_permtype(pb::Permission::READWRITE);
+  } else {
+    out.set_permtype(pb::Permission::WRITE);
+  }
   out.set_key(grant.range.from.empty() ? zero : grant.range.from);
   if (grant.range != kv::single_key_range(grant.range.from)) {
     out.set_range_end(grant.range.to.value_or(zero));
@@ -277,8 +285,11 @@ void handle_user_add(ServiceContext& context,
   const auto add = [call, rules, name = request.name()](const std::string& hash) {
     call.update_state([=](auth::AuthState& state) { return add_user(state, name, hash, rules); });
   };
-  request.options().no_password() ? add("")
-                                  : auth::hash_new_password(call.op, request.password(), add);
+  if (request.options().no_password()) {
+    add("");
+  } else {
+    auth::hash_new_password(call.op, request.password(), add);
+  }
 }
 
 void handle_user_get(ServiceContext& context,

@@ -78,7 +78,11 @@ void Handler::await_start(const CallOptions& options) {
        .account = context_->account(),
        .owner = weak_from_this(),
        .done = if_alive([this, requires_leader](const std::optional<grpc::Status>& error) {
-         error ? abort(*error) : start(requires_leader);
+         if (error) {
+           abort(*error);
+         } else {
+           start(requires_leader);
+         }
        })});
 }
 
@@ -97,14 +101,22 @@ void Handler::start(bool requires_leader) {
         std::make_shared<std::function<void()>>(if_alive([this] { abort(no_leader_error()); }));
     context_->bind_to_leader(on_leader_lost_);
   }
-  awaits_election ? await_election() : authenticate();
+  if (awaits_election) {
+    await_election();
+  } else {
+    authenticate();
+  }
 }
 
 void Handler::await_election() {
   auth::Authorizer& authorizer = context_->authorizer();
   authorizer.refresh_state(authorizer.now() + context_->options().election_timeout,
                            if_alive([this](const auth::AuthResult& failure) {
-                             failure ? abort(no_leader_error()) : authenticate();
+                             if (failure) {
+                               abort(no_leader_error());
+                             } else {
+                               authenticate();
+                             }
                            }));
 }
 
@@ -201,7 +213,9 @@ void Handler::deliver(const ProtoMessage* request) {
 }
 
 void Handler::resume_requests() {
-  if (!std::exchange(is_paused_, false) || is_delivering_ || !is_running_) {
+  const bool was_paused = is_paused_;
+  is_paused_ = false;
+  if (!was_paused || is_delivering_ || !is_running_) {
     return;
   }
   accept_requests();
@@ -289,8 +303,14 @@ void Handler::abort(grpc::Status status) {
 
 // The callback may call pull() or release this handler, so no member is used after it.
 void Handler::flush() {
-  if (const grpc::OutputCallback callback = std::exchange(pull_, nullptr)) {
-    response_ ? callback(*std::exchange(response_, std::nullopt)) : callback(*status_);
+  const grpc::OutputCallback callback = std::exchange(pull_, nullptr);
+  if (!callback) {
+    return;
+  }
+  if (response_) {
+    callback(*std::exchange(response_, std::nullopt));
+  } else {
+    callback(*status_);
   }
 }
 

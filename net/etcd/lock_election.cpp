@@ -1,11 +1,11 @@
 #include "net/etcd/lock_election.hpp"
 
 #include "core/json_writer.hpp"
+#include "net/clients/request_cost.hpp"
 #include "net/etcd/range_output.hpp"
 #include "net/etcd/ranges.hpp"
 #include "net/etcd/shared_response.hpp"
 #include "net/etcd/submit_txn.hpp"
-#include "net/request_cost.hpp"
 #include "net/service/watch_set.hpp"
 
 #include <fmt/core.h>
@@ -138,9 +138,11 @@ void read_contenders(ServiceContext& context,
       contenders.add(kv);
     }
     pages.advance(page->result);
-    pages.has_next()
-        ? read_contenders(*self, pages.next_request(), std::move(contenders), std::move(done))
-        : done(contenders);
+    if (pages.has_next()) {
+      read_contenders(*self, pages.next_request(), std::move(contenders), std::move(done));
+    } else {
+      done(contenders);
+    }
   };
   context.submit(std::move(request),
                  std::move(on_page),
@@ -231,11 +233,16 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
 
   // After a compaction the waiters are read again; any other failure ends the wait.
   void on_failure(const kv::Response& body) {
-    is_compacted(body) ? read_waiters() : finish(to_grpc_status(body));
+    if (is_compacted(body)) {
+      read_waiters();
+    } else {
+      finish(to_grpc_status(body));
+    }
   }
 
   void withdraw() {
-    if (std::exchange(must_withdraw_, false)) {
+    if (must_withdraw_) {
+      must_withdraw_ = false;
       withdraw_key(*context_, key, put_revision_);
     }
   }
@@ -246,7 +253,8 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
     }
     must_withdraw_ = false;
     watch_.reset();
-    if (const DoneCallback done = std::exchange(done_, nullptr)) {
+    const DoneCallback done = std::exchange(done_, nullptr);
+    if (done) {
       done(std::move(outcome));
     }
   }
@@ -267,7 +275,11 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
             const replica::ClientResponse& result) {
           const auto* put = std::get_if<kv::TxnResponse>(&result.body);
           if (const auto self = weak.lock()) {
-            put != nullptr ? self->on_key_written(*put) : self->finish(to_grpc_status(result.body));
+            if (put != nullptr) {
+              self->on_key_written(*put);
+            } else {
+              self->finish(to_grpc_status(result.body));
+            }
           } else if (put != nullptr && put->result.succeeded) {
             withdraw_key(*context, own_key, put->revision);
           }
@@ -305,9 +317,11 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
       return finish(grpc::Status{grpc::StatusCode::unknown, "mutex: session is expired"});
     }
     must_withdraw_ = waiters.predecessor.has_value();
-    waiters.predecessor
-        ? await_delete(waiters.predecessor->key, waiters.range()->revision.next(), waiters.result)
-        : finish(waiters.result);
+    if (waiters.predecessor) {
+      await_delete(waiters.predecessor->key, waiters.range()->revision.next(), waiters.result);
+    } else {
+      finish(waiters.result);
+    }
   }
 
   void await_delete(const std::string& predecessor_key,
@@ -334,7 +348,11 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
     const std::optional<service::WatchOutput> output = is_watching_ ? watch_->next() : std::nullopt;
     if (output) {
       is_watching_ = false;
-      output->error ? on_failure(*output->error) : read_waiters();
+      if (output->error) {
+        on_failure(*output->error);
+      } else {
+        read_waiters();
+      }
     }
     return output.has_value();
   }
@@ -461,7 +479,11 @@ class ObserveHandler final : public StreamHandler<pb::LeaderRequest, pb::LeaderR
 
   // After a compaction the current candidates are read; any other failure ends the stream.
   void on_failure(const kv::Response& body) {
-    is_compacted(body) ? read_candidates() : finish(to_grpc_status(body));
+    if (is_compacted(body)) {
+      read_candidates();
+    } else {
+      finish(to_grpc_status(body));
+    }
   }
 
   // Reads the candidates as of `revision`, so that no leader and no proclaimed value is skipped.
@@ -519,8 +541,11 @@ class ObserveHandler final : public StreamHandler<pb::LeaderRequest, pb::LeaderR
     const std::optional<service::WatchOutput> output =
         is_watching_ && is_writable() ? watch_->next() : std::nullopt;
     if (output) {
-      output->error ? on_failure(*output->error)
-                    : read_candidates(output->events.front()->revision);
+      if (output->error) {
+        on_failure(*output->error);
+      } else {
+        read_candidates(output->events.front()->revision);
+      }
     }
     return output.has_value();
   }

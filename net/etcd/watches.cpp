@@ -2,6 +2,7 @@
 
 #include "net/etcd/ranges.hpp"
 #include "net/etcd/shared_response.hpp"
+#include "net/service/errors.hpp"
 #include "net/service/watch_set.hpp"
 
 #include <fmt/core.h>
@@ -64,8 +65,8 @@ service::WatchOptions to_watch_options(const pb::WatchCreateRequest& request,
   const auto has_filter = [&](pb::WatchCreateRequest::FilterType filter) {
     return std::ranges::find(request.filters(), filter) != request.filters().end();
   };
-  return {.range = to_key_range(request.key().empty() ? std::string(1, '\0') : request.key(),
-                                request.range_end()),
+  const std::string key = request.key().empty() ? std::string(1, '\0') : request.key();
+  return {.range = to_key_range(key, request.range_end()),
           .start_revision = {static_cast<std::uint64_t>(request.start_revision())},
           .prev_kv = request.prev_kv(),
           .skips_puts = has_filter(pb::WatchCreateRequest::NOPUT),
@@ -210,8 +211,11 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
     });
     // A client without access neither learns the revision nor causes work in the replica.
     const auth::AuthResult denial = client().authorize_route();
-    denial ? context().authorizer().post_error(*denial, std::move(execute))
-           : context().watch_feed()->read_revisions(oldest_start, std::move(execute));
+    if (denial) {
+      context().authorizer().post_error(*denial, std::move(execute));
+    } else {
+      context().watch_feed()->read_revisions(oldest_start, std::move(execute));
+    }
   }
 
   void execute_requests(std::size_t count, const replica::ClientResponse& state) {
@@ -224,7 +228,11 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
       QueuedRequest request = std::move(requests_.front());
       requests_.pop_front();
       if (request.kind == pb::WatchRequest::kCreateRequest) {
-        is_denied ? end_watch(no_watch, *error, state) : create(std::move(request), state);
+        if (is_denied) {
+          end_watch(no_watch, *error, state);
+        } else {
+          create(std::move(request), state);
+        }
       } else if (request.kind == pb::WatchRequest::kProgressRequest && !is_denied) {
         start_progress(state.revisions.current);
       } else if (request.kind == pb::WatchRequest::kCancelRequest &&
@@ -250,7 +258,10 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
     while (id == 0 && watches_->contains(next_id_)) {
       ++next_id_;
     }
-    id = id == 0 ? next_id_++ : id;
+    if (id == 0) {
+      id = next_id_;
+      ++next_id_;
+    }
     // The values that the compacted revision replaced may still be in memory, but etcd has none.
     request.options.without_prev_kv = state.revisions.compacted;
     const std::optional<kv::Error> error = watches_->add(id, std::move(request.options), state);
@@ -310,10 +321,11 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
           output.id,
           latest_state(),
           fmt::format("graftd: the events of revision {} have {} bytes, more than one response may "
-                      "have ({}); watch with the fragment option, or raise {}",
+                      "have ({}); {}, or raise {}",
                       output.events.back()->revision.value,
                       bytes,
                       bytes_max,
+                      service::fragment_advice,
                       account().budget().options().flag));
     }
     sending_ = Sending{std::move(output), {events_field, wire_format()}};
@@ -350,7 +362,11 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
     net::OutputParts response =
         std::exchange(sending_->response, {events_field, wire_format()}).finish(head);
     bytes = 0;
-    head.fragment() ? charge_for_sending() : sending_.reset();
+    if (head.fragment()) {
+      charge_for_sending();
+    } else {
+      sending_.reset();
+    }
     send_parts(std::move(response));
     return true;
   }

@@ -143,7 +143,11 @@ void Session::serve() {
     }
     reject(std::move(*rejection));
   } else if (std::holds_alternative<RequestReader::Http2Preface>(result)) {
-    is_over_limit_ ? reject_connection() : upgrade_to_http2();
+    if (is_over_limit_) {
+      reject_connection();
+    } else {
+      upgrade_to_http2();
+    }
   } else {
     read();
   }
@@ -340,9 +344,12 @@ void Session::read() {
     return;
   }
   reading_ = true;
-  if (is_awaiting_request() && ++state_->request_reads % Server::State::sample_every == 0 &&
-      (socket_.tls() == nullptr || !socket_.tls()->has_input())) {
-    return sample_queue_delay();
+  if (is_awaiting_request()) {
+    ++state_->request_reads;
+    if (state_->request_reads % Server::State::sample_every == 0 &&
+        (socket_.tls() == nullptr || !socket_.tls()->has_input())) {
+      return sample_queue_delay();
+    }
   }
   socket_.async_read_some(
       read_target(),
@@ -357,7 +364,8 @@ void Session::read() {
 // every read immediately, which finds no data right after a response. The deferred read does not
 // delay the other responses and often finds the next request.
 void Session::schedule_read() {
-  if (!std::exchange(reading_, true)) {
+  if (!reading_) {
+    reading_ = true;
     boost::asio::post(
         state_->loop,
         boost::asio::bind_allocator(read_memory_.allocator(),
@@ -490,7 +498,11 @@ void Session::respond(std::uint64_t request_id, Response response, net::Charge r
   } else {
     request_memory.reset();
   }
-  response.deferred ? defer_response(std::move(response)) : send(std::move(response));
+  if (response.deferred) {
+    defer_response(std::move(response));
+  } else {
+    send(std::move(response));
+  }
 }
 
 void Session::defer_response(Response response) {
@@ -559,14 +571,19 @@ void Session::on_write(boost::system::error_code ec, std::size_t size) {
     return close();
   }
   writer_.consume(size);
-  writer_.unwritten().empty() ? on_written() : write_async();
+  if (writer_.unwritten().empty()) {
+    on_written();
+  } else {
+    write_async();
+  }
 }
 
 void Session::on_written() {
   writer_.release();
   const SteadyClock::time_point now = SteadyClock::now();
   if (!is_streaming_) {
-    const auto elapsed = now - std::exchange(request_start_, std::nullopt).value_or(now);
+    const auto elapsed = now - request_start_.value_or(now);
+    request_start_.reset();
     state_->latencies.observe(route_, status_, std::chrono::duration_cast<Duration>(elapsed));
   }
   if (chunks_.has_more()) {
@@ -603,7 +620,11 @@ void Session::finish_response(SteadyClock::time_point now) {
     socket_.shrink_buffers();
   }
   // A pipelined request waits for the next loop iteration, so that other connections get a turn.
-  state_->handling_sessions > 0 || !reader_.buffered().empty() ? schedule_read() : read();
+  if (state_->handling_sessions > 0 || !reader_.buffered().empty()) {
+    schedule_read();
+  } else {
+    read();
+  }
 }
 
 void Session::request_next_chunk() {

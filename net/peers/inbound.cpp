@@ -90,9 +90,6 @@ void InboundLink::on_frame(std::string_view payload) {
   if (const auto probe = decode_probe(payload)) {
     return handlers_.on_probe(hello_.node, *probe);
   }
-  if (is_hello_response(payload)) {
-    return;
-  }
   auto message = raft::decode_message(payload, hello_.node, identity_.node);
   if (!message) {
     return on_broken("the peer sent an invalid message");
@@ -181,9 +178,10 @@ void InboundLink::send_probe(const Probe& probe) {
 // The last frames of a process that has just ended can arrive after its successor's Hello.
 bool InboundLink::contest() {
   const Clock::time_point now = Clock::now();
-  if (now - std::exchange(contested_at_, now) > limits_.silent_after) {
+  if (now - contested_at_ > limits_.silent_after) {
     contested_since_ = now;
   }
+  contested_at_ = now;
   return heard_at_ - contested_since_ > limits_.silent_after / 3;
 }
 

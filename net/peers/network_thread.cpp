@@ -1,7 +1,7 @@
 #include "net/peers/network_thread.hpp"
 
+#include "net/loop/thread.hpp"
 #include "net/peers/stream.hpp"
-#include "net/thread.hpp"
 
 #include <boost/asio/executor_work_guard.hpp>
 
@@ -120,7 +120,11 @@ Callbacks NetworkThread::make_network_callbacks() {
 }
 
 void NetworkThread::run_on_network(net::Mailbox::Task task) {
-  has_thread_ ? to_network_.post(std::move(task)) : task();
+  if (has_thread_) {
+    to_network_.post(std::move(task));
+  } else {
+    task();
+  }
 }
 
 void NetworkThread::send(raft::Message message) {

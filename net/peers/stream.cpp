@@ -88,7 +88,11 @@ void Stream::tls_handshake(std::shared_ptr<tls::Certificates> certificates,
                "exactly the successful handshakes with member certificates yield a peer identity");
         self->peer_identity_ = handshake.peer_identity;
         if (!self->closed_) {
-          handshake.required_source.empty() ? done(handshake) : self->check_source(handshake, done);
+          if (handshake.required_source.empty()) {
+            done(handshake);
+          } else {
+            self->check_source(handshake, done);
+          }
         }
       });
 }
@@ -152,6 +156,7 @@ void Stream::write(std::string& frames) {
           return;
         }
         if (error) {
+          self->io_error_ = error;
           return self->on_broken(describe_stream_error(error, true));
         }
         self->outgoing_.clear();
@@ -171,6 +176,7 @@ void Stream::read() {
           return;
         }
         if (error) {
+          self->io_error_ = error;
           return self->on_broken(describe_stream_error(error, self->decoder_.at_boundary()));
         }
         self->on_read(bytes);

@@ -3,7 +3,7 @@
 #include "core/json_writer.hpp"
 #include "core/time_format.hpp"
 #include "net/auth/auth_edits.hpp"
-#include "net/base64.hpp"
+#include "net/encoding/base64.hpp"
 #include "net/rest/responses.hpp"
 #include "net/rest/route_request.hpp"
 
@@ -284,7 +284,11 @@ void handle_set_user(const AuthCall& call) {
       return error || hash.empty() ? error : auth::set_password(state, name, hash);
     });
   };
-  password ? auth::hash_new_password(call.op, *password, update_user) : update_user("");
+  if (password) {
+    auth::hash_new_password(call.op, *password, update_user);
+  } else {
+    update_user("");
+  }
 }
 
 void handle_remove_user(const AuthCall& call) {

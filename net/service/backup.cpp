@@ -48,10 +48,11 @@ BackupStream::BackupStream(SubmitFunction submit, std::int64_t time_us)
 // leases if that state is only a snapshot from before a restart.
 void BackupStream::start(StartCallback done) {
   has_turn_ = turns().try_acquire();
-  if (!has_turn_ && ++retries_ <= retries_max) {
-    return after(retry_delay, [self = shared_from_this(), done] { self->start(done); });
-  }
   if (!has_turn_) {
+    ++retries_;
+    if (retries_ <= retries_max) {
+      return after(retry_delay, [self = shared_from_this(), done] { self->start(done); });
+    }
     const replica::ClientResponse failure =
         unavailable("this member is sending two other backups; try again later");
     return done(&failure);
@@ -95,11 +96,13 @@ void BackupStream::on_leases(const kv::LeasesResponse& response,
   if (response.revision < min_revision_) {
     const replica::ClientResponse failure =
         unavailable("this member is lagging; try another member");
-    return std::exchange(on_started_, nullptr)(&failure);
+    const StartCallback done = std::exchange(on_started_, nullptr);
+    return done(&failure);
   }
   pin_ = result.pin;
-  manifest_.revisions = last_seen_ = result.revisions;
-  manifest_.auth = response.auth;
+  last_seen_ = result.revisions;
+  manifest_.revisions = result.revisions;
+  auth_ = response.auth;
   for (const kv::LeaseStatus& lease : response.leases) {
     manifest_.leases.emplace_back(lease.id, lease.ttl);
   }
@@ -109,17 +112,19 @@ void BackupStream::on_leases(const kv::LeasesResponse& response,
 void BackupStream::on_status(const kv::StatusResponse& status,
                              const replica::ClientResponse& /*result*/) {
   manifest_.cluster = status.cluster;
-  manifest_.alarms = status.quota.alarms;
+  alarms_ = status.quota.alarms;
   submit_step(kv::MembersRequest{.consistency = kv::ReadConsistency::local, .committed_only = true},
               &BackupStream::on_members);
 }
 
 void BackupStream::on_members(const kv::MembersResponse& response,
                               const replica::ClientResponse& /*result*/) {
+  Configuration configuration;
   for (const kv::MemberStatus& status : response.members) {
-    manifest_.configuration.members[status.id] = status.member;
+    configuration.members[status.id] = status.member;
   }
-  manifest_.configuration.unstarted = response.unstarted;
+  configuration.unstarted = response.unstarted;
+  manifest_.buckets = store::etcd::encode_buckets(auth_, alarms_, configuration);
   writer_.emplace(std::move(manifest_));
   begin_pass();
   measure();
@@ -127,7 +132,8 @@ void BackupStream::on_members(const kv::MembersResponse& response,
 
 void BackupStream::end_turn() {
   pin_.reset();
-  if (std::exchange(has_turn_, false)) {
+  if (has_turn_) {
+    has_turn_ = false;
     turns().release();
   }
 }
@@ -157,7 +163,11 @@ void BackupStream::next_chunk(ChunkCallback on_chunk) {
     self->read([self, on_chunk](const replica::ClientResponse* failure) {
       self->output_ = self->writer_->take_output();
       self->output_offset_ = 0;
-      failure != nullptr ? on_chunk(std::nullopt) : self->next_chunk(on_chunk);
+      if (failure != nullptr) {
+        on_chunk(std::nullopt);
+      } else {
+        self->next_chunk(on_chunk);
+      }
     });
   };
   if (!has_concurrent_writes_ || pause_budget_ < pause_duration ||
@@ -212,12 +222,13 @@ void BackupStream::read(StartCallback done) {
   const auto on_response = [self = shared_from_this(),
                             done = std::move(done)](const replica::ClientResponse& result) {
     const auto* error = std::get_if<kv::Error>(&result.body);
-    if (error != nullptr && error->code == kv::ErrorCode::busy && ++self->retries_ <= retries_max) {
+    if (error != nullptr && error->code == kv::ErrorCode::busy && self->retries_ < retries_max) {
+      ++self->retries_;
       return self->after(retry_delay, [self, done] { self->read(done); });
     }
     self->retries_ = 0;
-    self->has_concurrent_writes_ =
-        std::exchange(self->last_seen_, result.revisions).current != result.revisions.current;
+    self->has_concurrent_writes_ = self->last_seen_.current != result.revisions.current;
+    self->last_seen_ = result.revisions;
     const auto* watch = std::get_if<kv::WatchResponse>(&result.body);
     if (const auto* range = std::get_if<kv::RangeResponse>(&result.body)) {
       self->add_keys(range->result);
@@ -269,7 +280,11 @@ bool BackupStream::add_changes(const kv::WatchBatch& batch) {
     return true;
   }
   const bool is_consistent = writer_->end_pass();
-  writer_->is_finished() ? end_turn() : begin_pass();
+  if (writer_->is_finished()) {
+    end_turn();
+  } else {
+    begin_pass();
+  }
   return is_consistent;
 }
 

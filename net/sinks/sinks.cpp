@@ -1,9 +1,9 @@
 #include "net/sinks/sinks.hpp"
 
 #include "core/host_port.hpp"
+#include "net/encoding/url_userinfo.hpp"
 #include "net/http/client.hpp"
-#include "net/thread.hpp"
-#include "net/url_userinfo.hpp"
+#include "net/loop/thread.hpp"
 
 #include <climits>
 #include <fmt/core.h>
@@ -287,7 +287,9 @@ std::optional<Lines> Runner::next_batch() {
          batch.text.size() + pending_.front().text.size() <= limits_.batch_bytes_max) {
     const Lines& next = pending_.front();
     batch.text += next.text;
-    batch.first_seq = batch.first_seq == 0 ? next.first_seq : batch.first_seq;
+    if (batch.first_seq == 0) {
+      batch.first_seq = next.first_seq;
+    }
     batch.last_seq = next.last_seq;
     batch.count += next.count;
     pending_bytes_ -= next.text.size();

@@ -1,7 +1,7 @@
 #include "net/tls/client_socket.hpp"
 
-#include "net/blocking_socket.hpp"
-#include "net/dns_resolver.hpp"
+#include "net/sockets/blocking_socket.hpp"
+#include "net/sockets/dns_resolver.hpp"
 #include "net/tls/certificates.hpp"
 #include "net/tls/openssl.hpp"
 #include "net/tls/verifier.hpp"
@@ -61,7 +61,7 @@ struct ClientSocket::Impl {
                                 static_cast<unsigned>(alpn_list.size())) == 0,
         "cannot start TLS");
     ERR_clear_error();
-    for (int result = 0; (result = SSL_do_handshake(ssl)) != 1;) {
+    for (int result = SSL_do_handshake(ssl); result != 1; result = SSL_do_handshake(ssl)) {
       if (const long error = SSL_get_verify_result(ssl); error != X509_V_OK) {
         ERR_clear_error();
         throw std::runtime_error("TLS handshake failed: " +
@@ -102,7 +102,7 @@ struct ClientSocket::Impl {
         return {buffer.data(), static_cast<std::size_t>(size)};
       }
       if (size == 0) {
-        throw std::runtime_error("the server closed the connection");
+        throw ConnectionClosed();
       }
       if (errno != EAGAIN && errno != EINTR) {
         throw std::system_error(errno, std::generic_category(), "cannot receive");

@@ -237,9 +237,11 @@ void LogStore::Impl::begin_segment() {
 void LogStore::Impl::switch_to(std::unique_ptr<Segment> next, Index first) {
   log->previous = std::exchange(log->current, std::move(next));
   log->first_in_current = first;
-  segment_bytes = wal_entry_bytes = 0;
+  segment_bytes = 0;
+  wal_entry_bytes = 0;
   checkpoint_threshold = wal_pages_max;
-  maintenance_postponed_until = recorded_wal_pages = 0;
+  maintenance_postponed_until = 0;
+  recorded_wal_pages = 0;
   is_identity_file_stale = true;
   try_with_space([&] { record_segment(); });
 }
@@ -251,7 +253,8 @@ void LogStore::Impl::record_segment() {
     rewrite_metadata_rows(statements(), log->identity, row(), base);
     transaction.commit();
     write_identity_file(directory, *log, false);
-    wal_is_new = is_identity_file_stale = false;
+    wal_is_new = false;
+    is_identity_file_stale = false;
   }
 }
 
@@ -261,11 +264,13 @@ void LogStore::Impl::checkpoint() {
   if (can_checkpoint(directory, *log->current) &&
       try_with_space([&] { database().checkpoint(); })) {
     checkpoint_threshold = wal_pages_max;
-    maintenance_postponed_until = recorded_wal_pages = 0;
+    maintenance_postponed_until = 0;
+    recorded_wal_pages = 0;
     wal_entry_bytes = 0;
     wal_is_new = true;
   } else {
-    checkpoint_threshold = maintenance_postponed_until = database().wal_pages() + retry_pages;
+    maintenance_postponed_until = database().wal_pages() + retry_pages;
+    checkpoint_threshold = maintenance_postponed_until;
   }
 }
 
@@ -298,8 +303,8 @@ bool LogStore::Impl::scrub_segment(Segment& segment, std::uint64_t bytes) {
     if (!directory.contains(name)) {
       throw CorruptionError("its write-ahead log was deleted");
     }
-    const std::size_t end =
-        std::exchange(frames, frames - std::min(frames, bytes / wal_page_bytes + 1));
+    const std::size_t end = frames;
+    frames -= std::min(frames, bytes / wal_page_bytes + 1);
     verify_wal_frames(*directory.open_for_reading(name), wal_page_bytes, frames, end);
     if (frames > 0) {
       return false;
@@ -316,7 +321,8 @@ bool LogStore::Impl::scrub_segment(Segment& segment, std::uint64_t bytes) {
                             " does not match its checksum");
     }
     scrubbed->last_entry_left = entry.index.prev();
-    if ((bytes -= std::min<std::uint64_t>(bytes, approximate_bytes(entry))) == 0) {
+    bytes -= std::min<std::uint64_t>(bytes, approximate_bytes(entry));
+    if (bytes == 0) {
       return false;
     }
   }
@@ -555,7 +561,9 @@ void LogStore::run_maintenance(int pages) {
 
 void LogStore::record_synced() {
   const HardStateRow& row = impl_->row();
-  if (std::exchange(impl_->synced_writes, row.writes) == row.writes || impl_->synced == nullptr) {
+  const bool is_idle = impl_->synced_writes == row.writes;
+  impl_->synced_writes = row.writes;
+  if (is_idle || impl_->synced == nullptr) {
     return impl_->database().release_cache();  // An idle page could be damaged, and then written.
   }
   try {

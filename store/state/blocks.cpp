@@ -15,7 +15,7 @@ namespace {
 // The garbage of consecutive versions shares one BlockUsage::FutureGarbage up to this size.
 constexpr std::uint64_t future_garbage_step = 256 << 10;
 
-// Added to the size of a value if its location and hash follow. No size in format 1 has this bit.
+// Added to the size of a value if its location and hash follow.
 constexpr std::uint64_t in_file_flag = std::uint64_t{1} << 32;
 
 Digest checksum_of_keys(const Block& block) {
@@ -84,8 +84,13 @@ void write_block(Statement& statement,
       block.values_checksum = digest_of(value, block.values_checksum);
       continue;
     }
-    const ValueLocation location =
-        version.location ? *version.location : files.append(id, value, *next_loaded++);
+    ValueLocation location;
+    if (version.location) {
+      location = *version.location;
+    } else {
+      location = files.append(id, value, *next_loaded);
+      ++next_loaded;
+    }
     out.varint(in_file_flag + value.size());
     out.varint(location.file);
     out.varint(location.offset);
@@ -149,7 +154,9 @@ std::vector<StoredVersion> decode_versions(const Block& block, bool keeps_damage
     const std::string_view value = values.substr(0, entry.location ? 0 : entry.value_bytes);
     values.remove_prefix(value.size());
     versions.push_back(entry.to_version(value));
-    checksum = entry.location ? checksum : digest_of(versions.back().versioned.value, checksum);
+    if (!entry.location) {
+      checksum = digest_of(versions.back().versioned.value, checksum);
+    }
   }
   bool is_intact = true;
   if (!values.empty() && !(keeps_damage && checksum == block.values_checksum)) {

@@ -86,14 +86,17 @@ std::optional<MembersFile> find_repairers(const DataDirectory& directory,
     return std::nullopt;
   }
   Position& position = file->metadata.position;
-  position = position.index < log.base.index ? log.base : position;
+  if (position.index < log.base.index) {
+    position = log.base;
+  }
   Configuration latest = file->metadata.configuration;
   for (const Entry& entry : log.entries) {
     if (entry.index > position.index && is_configuration_entry(entry.payload)) {
       latest = decode_configuration_entry(entry.payload).value_or(latest);
     }
   }
-  return latest.voters().size() > (latest.is_voter(identity.node) ? 1U : 0U) ? file : std::nullopt;
+  const std::size_t own_votes = latest.is_voter(identity.node) ? 1U : 0U;
+  return latest.voters().size() > own_votes ? file : std::nullopt;
 }
 
 // Returns true if replaying the log yields everything that the snapshot had.
@@ -154,7 +157,6 @@ struct StateStore::Impl {
   void begin_incoming(bool is_rewrite);
   void remove_incoming();
   void install_incoming();
-  bool delete_stale_rows();
   bool vacuum_step(bool keeps_spare_pages);
   bool scrub(std::uint64_t bytes);
 
@@ -172,7 +174,6 @@ struct StateStore::Impl {
   std::unique_ptr<Current> current;  // Null while state.db is damaged.
   std::optional<Incoming> incoming;
   std::uint64_t bytes_since_collected = 0;  // Saved since the collector last had nothing to do.
-  bool has_stale_rows = true;
   bool is_scrubbing_values = false;
   std::chrono::steady_clock::time_point last_commit_at{};  // When the previous commit() began.
 };
@@ -227,8 +228,9 @@ std::optional<std::uint64_t> StateStore::Impl::commit(const kv::SnapshotWrite& w
   std::optional<ScopedThrottle> throttle;
   std::optional<ScopedBulkWrite> bulk_write;
   const auto now = std::chrono::steady_clock::now();
-  const auto elapsed_ms = static_cast<std::uint64_t>((now - std::exchange(last_commit_at, now)) /
-                                                     std::chrono::milliseconds(1));
+  const auto elapsed_ms =
+      static_cast<std::uint64_t>((now - last_commit_at) / std::chrono::milliseconds(1));
+  last_commit_at = now;
   const bool is_bulk = version_bytes > throttled_bytes_max ||
                        version_bytes > std::max(bulk_bytes_min, elapsed_ms * throttled_rate_max);
   if (std::holds_alternative<kv::SnapshotDelta>(write) && !is_bulk) {
@@ -258,8 +260,7 @@ bool StateStore::Impl::run_maintenance(std::uint64_t garbage_bytes_min) {
 bool StateStore::Impl::collect_garbage(std::uint64_t garbage_bytes_min) {
   const bool has_more =
       files.delete_unused_file() ||
-      (current && (delete_stale_rows() ||
-                   current->collector.step(row.metadata.revisions.compacted, garbage_bytes_min)));
+      (current && current->collector.step(row.metadata.revisions.compacted, garbage_bytes_min));
   if (!has_more) {
     bytes_since_collected = 0;
   }
@@ -321,9 +322,10 @@ BlockUsage StateStore::Impl::save_versions(const kv::SnapshotDelta& delta) {
       current->database.execute("COMMIT");
       current->database.execute("BEGIN IMMEDIATE");
     }
-    if (!is_unreachable[i++] && version.revision() > row.metadata.revisions.current) {
+    if (!is_unreachable[i] && version.revision() > row.metadata.revisions.current) {
       writer.add(version);
     }
+    ++i;
   }
   writer.flush();
   return writer.usage();
@@ -366,7 +368,10 @@ void StateStore::Impl::begin_incoming(bool is_rewrite) {
   files.keep_only(row.generation);
   while (files.delete_unused_file()) {
   }
-  incoming = Incoming{is_rewrite ? row.generation : ++last_generation};
+  if (!is_rewrite) {
+    ++last_generation;
+  }
+  incoming = Incoming{is_rewrite ? row.generation : last_generation};
   if (is_rewrite) {
     current.reset();
     files.begin_rewrite();
@@ -432,23 +437,6 @@ void StateStore::Impl::install_incoming() {
   }
 }
 
-// Deletes some rows that a transfer in format 1 has left, and returns true if there were any.
-bool StateStore::Impl::delete_stale_rows() {
-  if (has_stale_rows) {
-    Database& database = current->database;
-    Statement(database, "DELETE FROM metadata WHERE generation < ?1 OR generation > ?1")
-        .bind(row.generation)
-        .run();
-    Statement(
-        database,
-        "DELETE FROM block WHERE rowid IN (SELECT rowid FROM block WHERE generation != ? LIMIT 64)")
-        .bind(row.generation)
-        .run();
-    has_stale_rows = database.changes() > 0;
-  }
-  return has_stale_rows;
-}
-
 bool StateStore::Impl::scrub(std::uint64_t bytes) {
   if (current == nullptr) {
     return false;
@@ -488,7 +476,8 @@ StateStore StateStore::open(DataDirectory& directory,
   if (!directory.contains("state.db") && log_base.index == Index{}) {
     create_state_database(directory, identity);
   }
-  const auto state = open_and_upgrade_state(directory, identity, log_base, memory_max);
+  const auto state = open_and_verify_state(directory, identity, log_base, memory_max);
+  state->files.delete_orphans();
   auto impl = std::make_unique<Impl>(directory, std::move(state->files), state->row);
   impl->recovered = {
       state->row.metadata, std::move(state->state_machine), std::move(state->sessions)};

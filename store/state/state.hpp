@@ -1,6 +1,6 @@
 #pragma once
 
-#include "core/replica/effects.hpp"
+#include "core/replica/base/effects.hpp"
 #include "store/data_directory.hpp"
 #include "store/log/log.hpp"
 #include "store/state/value_files.hpp"
@@ -32,6 +32,7 @@
 //   blocks.hpp             the encoding of puts and deletes
 //   value_files.hpp        the files with the large values
 //   garbage_collector.hpp  removing the versions that compaction has made unreachable
+//   earlier_layout.hpp     refusing the directories of earlier builds
 //   recovery.hpp           loading and verifying the snapshot at startup
 //   scrub.hpp              verifying it again while the node runs
 //   salvage.hpp            reading the state of a stopped node, even if it is damaged

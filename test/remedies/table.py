@@ -134,8 +134,6 @@ REMEDIES = [
     Row("the data of both etcd and graftd", when.data_of_both, do.move_file_out, do.keep_etcd_data, only=DROP_IN),
     Row("which may be newer than graftd's data", when.in_export(when.data_of_both), do.move_database_and_export,
         do.snapshot_with_etcd, only=DROP_IN),
-    Row("was put in the place of etcd's database", when.database_copied_into_an_old_fence, do.move_file_out,
-        do.restore_misplaced_file, only=DROP_IN),
     Row("was put in the place of etcd's database", when.backup_copied_over_the_fence, do.move_file_out,
         do.restore_misplaced_file, only=DROP_IN),
     Row("it has two databases of etcd", when.database_copied_over_the_fence, do.run_command, only=DROP_IN),
@@ -185,7 +183,7 @@ ARCHIVE_REMEDIES = {
     "cmd/restore: Stop all members, and restore it on each":
         "the_printed_command_restores_graftd_beyond_every_archived_revision",
     "store/archive: Replace it from a copy": "a_damaged_file_can_be_replaced_from_a_copy_or_moved_away",
-    "net/revert: Use -force only if": "a_secret_with_a_retired_encryption_key_is_skipped_unless_forced",
+    "viz/revert: Use -force only if": "a_secret_with_a_retired_encryption_key_is_skipped_unless_forced",
 }
 
 # Literals that have the words of advice but are none, by reason. An entry is the start of a path, or "PATH: WORDS".
@@ -202,14 +200,17 @@ NOT_REMEDIES = {
         "cmd/cert/", "net/tls/", "cmd/node/options/certificates.cpp", "cmd/etcd/config_file.cpp",
         "cmd/etcd/settings.cpp", "cmd/etcd: remove these flags", "cmd/etcd: remove the variable",
         "cmd/node: can impersonate this node", "cmd/node: from -listen-client", "cmd/node: -insecure accepts",
-        "cmd/node/preflight.cpp: replace the file", "net/grpc: the Origin header"],
+        "cmd/node/preflight/preflight.cpp: replace the file", "net/grpc: the Origin header"],
+    "The advice needs the binary of an earlier commit, with which the suite `upgrade` follows it.": [
+        "store/data_directory.cpp: from before commit 75998533"],
     "A test tool speaks of its own faults and keys.": [
         "cmd/chaos/", "viz/sim/", "cmd/client/bench.cpp", "net/rest/chaos.cpp"],
     "The caller is asked to make its own request smaller.": [
-        "core/replica/admission_control.cpp: delete some of them", "core/replica/errors.cpp: fewer overlapping ranges"],
+        "core/replica/requests/admission_control.cpp: delete some of them",
+        "core/replica/base/errors.cpp: fewer overlapping ranges"],
     "The word is part of a statement or a name, and not of an instruction.": [
         "cmd/demo: export ",
-        "net/revert: {} to restore", "cmd/node: after the move, a job", "cmd/node: has no further effect",
+        "viz/revert: {} to restore", "cmd/node: after the move, a job", "cmd/node: has no further effect",
         "cmd/node: has replaced th", "cmd/node: names this member, so", "cmd/node: the day of the move",
         "cmd/node: the force flag", "cmd/node: this node will replace member", "cmd/node/log: member rejoined",
         "cmd/restore: an export needs room", "cmd/restore: graftd restore: warning:",

@@ -46,7 +46,10 @@ class HealthSummary {
     }
     const bool is_up =
         member->role != Role::down && member->role != Role::unreachable && !member->paused;
-    return is_up ? Liveness::up : node.stopped ? Liveness::stopped : Liveness::silent;
+    if (is_up) {
+      return Liveness::up;
+    }
+    return node.stopped ? Liveness::stopped : Liveness::silent;
   }
 
   // Returns the leader with the highest term among the nodes that are up, or "" if there is none.
@@ -77,8 +80,13 @@ class HealthSummary {
       text.pop_back();
     }
     text += std::string(separator) + format_up_count() + std::string(separator);
-    text += fmt::format("{} committed", max_over_nodes(view_, &NodeState::commit_index));
+    text += progress();
     return text + format_faults();
+  }
+
+  // Returns the part of text() that changes with every write.
+  std::string progress() const {
+    return fmt::format("{} committed", max_over_nodes(view_, &NodeState::commit_index));
   }
 
  private:
@@ -124,7 +132,10 @@ class HealthSummary {
     std::string kinds;
     for (const ingest::FaultChange& fault : view_.faults()) {
       if (kinds.find(fault.kind) == std::string::npos) {
-        kinds += (kinds.empty() ? "" : ", ") + (fault.kind.empty() ? "a fault" : fault.kind);
+        if (!kinds.empty()) {
+          kinds += ", ";
+        }
+        kinds += fault.kind.empty() ? "a fault" : fault.kind;
       }
     }
     return kinds.empty() ? kinds : fmt::format("{}{} active", separator, kinds);
@@ -145,7 +156,6 @@ json::object node_json(const NodeState& node, Liveness liveness) {
           {"vote", string_or_null(node.vote)},
           {"alive", name_of(liveness)},
           {"inc", node.incarnation},
-          {"inferred", node.inferred},
           {"last_seen", static_cast<std::uint64_t>(node.last_seen_us)}};
 }
 
@@ -181,8 +191,11 @@ json::object health_object(const ClusterView& view,
                            std::int64_t now_us,
                            const timeline::Timeline* timeline) {
   const HealthSummary summary(view, timeline, now_us);
-  json::object health{{"level", timeline == nullptr ? "warn" : name_of(timeline->now.level)},
-                      {"text", string_value(timeline == nullptr ? "" : summary.text())}};
+  json::object health{{"level", "warn"}, {"text", ""}, {"progress", summary.progress()}};
+  if (timeline != nullptr) {
+    health["level"] = name_of(timeline->now.level);
+    health["text"] = string_value(summary.text());
+  }
   json::object nodes;
   for (const auto& [name, node] : view.nodes()) {
     nodes[to_valid_utf8(name)] = node_json(node, summary.liveness(name, node));

@@ -1,6 +1,6 @@
 #include "viz/eventlog/member_clocks.hpp"
 
-#include "net/diagnosis/rules.hpp"
+#include "net/health/thresholds.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -82,7 +82,8 @@ std::int64_t MemberClocks::correction_us(const ingest::StoredEvent& event, std::
       return candidate_us;
     }
   }
-  return correction_us_ = error_us;
+  correction_us_ = error_us;
+  return error_us;
 }
 
 }  // namespace graftd::viz::eventlog

@@ -1,10 +1,10 @@
 #include "viz/server/console.hpp"
 
-#include "net/base64.hpp"
-#include "net/json_text.hpp"
-#include "net/legible/value.hpp"
-#include "net/revert/revert.hpp"
+#include "net/encoding/base64.hpp"
+#include "net/encoding/json_text.hpp"
 #include "viz/json_value.hpp"
+#include "viz/revert/revert.hpp"
+#include "viz/values/value.hpp"
 
 #include <boost/json.hpp>
 
@@ -47,7 +47,8 @@ revert::Plan make_plan(etcdclient::Client& client,
   }
   std::size_t bytes = 0;
   const auto count = [&](std::size_t added) {
-    if ((bytes += sizeof(revert::Step) + added) > bytes_max) {
+    bytes += sizeof(revert::Step) + added;
+    if (bytes > bytes_max) {
       throw revert::PlanError(
           "these keys are too large for vizor; choose a longer prefix, or use graftd client "
           "revert");
@@ -71,7 +72,7 @@ http::Response describe_value(const http::Request& request) {
   constexpr std::size_t lines_max = 2000;
   const boost::json::object body = parse_body(request);
   const std::string before = get_bytes(body, "before");
-  legible::Description description = legible::describe(
+  values::Description description = values::describe(
       get_bytes(body, "key"),
       get_bytes(body, "value"),
       body.contains("before") ? std::optional<std::string_view>(before) : std::nullopt);
@@ -106,7 +107,11 @@ http::Response revert_keys(const http::Request& request, etcdclient::Options clu
       std::ranges::for_each(plan.steps, [&](const revert::Step& step) { add_step(rows, step); });
     } else {
       write_steps(client, plan.steps, [&](const revert::Step& step) {
-        step.skipped.empty() ? void(++written) : add_step(rows, step);
+        if (step.skipped.empty()) {
+          ++written;
+        } else {
+          add_step(rows, step);
+        }
       });
     }
     return http::json_response(200,
@@ -122,10 +127,13 @@ http::Response revert_keys(const http::Request& request, etcdclient::Options clu
   } catch (const grpc::CallError& error) {
     const bool is_anonymous = error.code == grpc::StatusCode::unauthenticated ||
                               std::string_view(error.what()).ends_with("user name is empty");
-    return error.code == grpc::StatusCode::permission_denied
-               ? failure(403, "forbidden", error.what())
-           : is_anonymous ? failure(401, "unauthenticated", error.what())
-                          : failure(400, "bad_request", error.what());
+    if (error.code == grpc::StatusCode::permission_denied) {
+      return failure(403, "forbidden", error.what());
+    }
+    if (is_anonymous) {
+      return failure(401, "unauthenticated", error.what());
+    }
+    return failure(400, "bad_request", error.what());
   } catch (const etcdclient::Unavailable& error) {
     return failure(502, "cluster_unavailable", error.what());
   }

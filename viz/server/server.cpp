@@ -52,7 +52,7 @@ http::ServerOptions make_http_options(const Options& options) {
   result.budget = make_client_budget(options);
   result.body_bytes_max = api_body_bytes_max;
   result.body_limit_for_path = [](const std::string& path) -> std::optional<std::size_t> {
-    if (path == "/log" || path == "/ingest" || path == "/api/explain" || path == "/api/store") {
+    if (path == "/log" || path == "/ingest" || path == "/api/store") {
       return ingest::body_bytes_max;
     }
     return std::nullopt;
@@ -113,7 +113,11 @@ void Server::Impl::create_http_server() {
         const auto self = weak.lock();
         std::optional<http::Response> rejection =
             self ? self->authorize(request) : http::busy_error("vizor is shutting down");
-        rejection ? admission.reject(*std::move(rejection)) : admission.accept();
+        if (rejection) {
+          admission.reject(*std::move(rejection));
+        } else {
+          admission.accept();
+        }
       });
   http_server->on_websocket(websocket_path, [weak](std::unique_ptr<http::WebSocket> socket) {
     if (const auto self = weak.lock()) {
@@ -211,7 +215,6 @@ void Server::Impl::shut_down() {
   ingest_worker.reset();
   command_worker.reset();
   store_threads.reset();
-  explain_worker.reset();
   ui_clients.clear();
   http_server.reset();
 }
@@ -254,10 +257,6 @@ void Server::Impl::open_sources() {
   const sources::Env env = source_env();
   if (options.docker) {
     sources.push_back(std::make_unique<sources::DockerCollector>(loop, *options.docker, env));
-  }
-  if (!options.tails.empty()) {
-    sources.push_back(std::make_unique<sources::TailCollector>(
-        loop, options.tails, options.journal.bytes_max, env));
   }
   if (!options.cluster.nodes.empty()) {
     start_pulling();

@@ -13,8 +13,7 @@
 
 namespace graftd::viz::timeline {
 
-// Lower and upper bounds of a duration, in microseconds. Between two timestamps that have a
-// resolution of one second, the bounds differ by up to two seconds.
+// Lower and upper bounds of a duration, in microseconds.
 struct DurationRange {
   std::int64_t min_us = 0;
   std::int64_t max_us = 0;
@@ -24,17 +23,16 @@ struct DurationRange {
 // results are clamped to 0.
 DurationRange elapsed(const TimeRange& from, const TimeRange& to);
 
-// Formats an imprecise duration. Returns a single value such as "0.68 s" if the bounds are close,
-// and otherwise a text such as "5 to 6 s", "up to 2.0 s" or "about 3 minutes".
-std::string format_duration(DurationRange range);
-// Formats a duration given in microseconds, rounded to a suitable unit: "36 ms", "0.68 s", "9.1 s",
-// "75 s", "10 minutes".
-std::string format_duration(std::int64_t us);
+// Formats an imprecise duration. Returns a single value such as "680 ms" if the bounds are close,
+// and otherwise a text such as "5.1 s to 6.1 s", "up to 2.0 s" or "about 3 minutes".
+std::string describe_range(DurationRange range);
 
 // Formats `count` as an English word up to twelve ("no" for 0, "two") and as digits above that.
 std::string format_count(std::uint64_t count);
 // Formats `count` followed by the matching form of a noun: "no votes", "one vote", "112 votes".
 std::string format_count(std::uint64_t count, std::string_view singular, std::string_view plural);
+// Returns the form of "to be" for `count` subjects: "is", "are", "was" or "were".
+std::string form_of_be(std::size_t count, bool is_present);
 // Returns `text` with its first character converted to ASCII uppercase.
 std::string capitalize(std::string text);
 // Joins `names` into an English list: "node0, node1 and node2". More than five names are abridged:
@@ -43,7 +41,7 @@ std::string format_list(const std::vector<std::string>& names);
 
 // Returns a text span without links or emphasis.
 TextSpan plain(std::string text);
-// Returns a text span that links to the events or log lines in `evidence` (Observation::evidence
+// Returns a text span that links to the events in `evidence` (Observation::evidence
 // references). Empty and duplicate references are dropped.
 TextSpan with_evidence(std::string text, const std::vector<std::string>& evidence);
 // Returns a text span that is displayed with emphasis.

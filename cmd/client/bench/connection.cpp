@@ -74,18 +74,25 @@ void Connection::connect() {
     connected_ = true;
     error_code ignored;
     socket_.set_option(tcp::no_delay(true), ignored);
-    certificates_ ? handshake() : write();
+    if (certificates_) {
+      handshake();
+    } else {
+      write();
+    }
   });
 }
 
 void Connection::handshake() {
-  socket_.async_handshake(
-      certificates_,
-      tls::Role::client,
-      targets_[target_index_].server_name,
-      [this](const tls::HandshakeResult& result) {
-        result.status == tls::HandshakeResult::Status::established ? write() : fail({}, "refused");
-      });
+  socket_.async_handshake(certificates_,
+                          tls::Role::client,
+                          targets_[target_index_].server_name,
+                          [this](const tls::HandshakeResult& result) {
+                            if (result.status == tls::HandshakeResult::Status::established) {
+                              write();
+                            } else {
+                              fail({}, "refused");
+                            }
+                          });
 }
 
 void Connection::write() {
@@ -111,7 +118,8 @@ void Connection::read() {
 
 void Connection::on_response() {
   deadline_ = std::chrono::steady_clock::time_point::max();
-  if (std::exchange(timed_out_, false) || !parser_->get().keep_alive()) {
+  if (timed_out_ || !parser_->get().keep_alive()) {
+    timed_out_ = false;
     error_code ignored;
     socket_.close(ignored);
     connected_ = false;

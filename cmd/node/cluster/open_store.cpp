@@ -9,7 +9,7 @@
 #include "cmd/node/options/addresses.hpp"
 #include "cmd/node/options/sizing.hpp"
 #include "core/ensure.hpp"
-#include "net/clock.hpp"
+#include "net/loop/clock.hpp"
 #include "net/peers/network.hpp"
 #include "store/etcd/fence.hpp"
 #include "store/state/wipe.hpp"
@@ -132,10 +132,9 @@ class Opener {
     if (machine_.record().stage == Record::Stage::discarding) {
       discard_store();
     }
-    throw StartupError(explanation.exit_code,
-                       (explanation.exit_code == 0 ? explanation.message + ": " : "") +
-                           explanation.detail +
-                           (decision.rule == Rule::inconvertible ? etcd_.obstacle : ""));
+    const std::string heading = explanation.exit_code == 0 ? explanation.message + ": " : "";
+    const std::string obstacle = decision.rule == Rule::inconvertible ? etcd_.obstacle : "";
+    throw StartupError(explanation.exit_code, heading + explanation.detail + obstacle);
   }
 
   void tell_operator(const formation::Decision& decision, const Explanation& explanation) {
@@ -155,7 +154,7 @@ class Opener {
 
   peers::Callbacks listener_callbacks() {
     return {.on_message = [](const raft::ReceivedMessage&) {},
-            .on_link = [](const NodeId&, peers::LinkState, const std::string&) {},
+            .on_link = [](const NodeId&, peers::LinkState, DialError, const std::string&) {},
             .on_drop = [](const raft::Message&, const std::string&) {},
             .on_fault = {},
             .on_unknown_dialer =
@@ -455,12 +454,9 @@ Record read_record(const store::DataDirectory& directory) {
   if (!record) {
     throw store::StoreError(directory.path_of(record_file) + " is damaged" + store::damage_advice);
   }
-  // A copy of only etcd's part of the directory has the fence and no record. A record of format 1
-  // does not tell whether the node has served.
-  const bool has_had_store =
-      record->stage == Record::Stage::restored ||
-      (!bytes && store::etcd::has_fence(directory.path())) ||
-      (record->stage == Record::Stage::ordinary && store::etcd::has_old_fence(directory.path()));
+  // A copy of only etcd's part of the directory has the fence and no record.
+  const bool has_had_store = record->stage == Record::Stage::restored ||
+                             (!bytes && store::etcd::has_fence(directory.path()));
   return has_had_store && !store::log::LogStore::exists(directory)
              ? Record{.has_seen_cluster = true}
              : *record;
@@ -509,8 +505,11 @@ std::pair<formation::Decision, Explanation> StoredFormation::decide(const format
 }
 
 std::optional<Record> StoredFormation::take_changed_record() {
-  return std::exchange(saved_, machine_.record()) != machine_.record() ? std::optional(saved_)
-                                                                       : std::nullopt;
+  if (saved_ == machine_.record()) {
+    return std::nullopt;
+  }
+  saved_ = machine_.record();
+  return saved_;
 }
 
 OpenedStore open_store(const Options& options, StoredFormation& formation) {

@@ -2,6 +2,7 @@
 
 #include "cmd/cli/logging/log.hpp"
 #include "cmd/node/log/messages.hpp"
+#include "core/duration.hpp"
 
 #include <fmt/core.h>
 
@@ -29,6 +30,26 @@ std::string step_down_reason(std::string_view reason) {
     return "higher-term";
   }
   return reason == "forgot" ? std::string("stale-data") : std::string(reason);
+}
+
+logging::Level level_of(const replica::DiskSpaceChange& change) {
+  if (change.space == DiskSpace::enough) {
+    return logging::Level::info;
+  }
+  if (change.space == DiskSpace::low) {
+    return logging::Level::warn;
+  }
+  return logging::Level::error;
+}
+
+logging::Level level_of(const event::LogLine& line) {
+  if (line.level == "error") {
+    return logging::Level::error;
+  }
+  if (line.level == "warn") {
+    return logging::Level::warn;
+  }
+  return logging::Level::info;
 }
 
 }  // namespace
@@ -77,7 +98,7 @@ void OperatorLog::handle(const event::RoleChange& change, const event::Event& ev
   } else if (change.from == "leader") {
     leader_contact_at_ = event.time.mono;
     const std::optional<NodeId> successor = std::exchange(successor_, std::nullopt);
-    logging::Message message{"stepped down as leader"};
+    logging::Message message = logging::explained("stepped down as leader");
     if (successor) {
       message.fields.emplace_back("reason", "transfer");
       message.fields.emplace_back("successor", successor->text);
@@ -107,9 +128,10 @@ void OperatorLog::log_leader(const NodeId& leader,
   if (last_leader_ && *last_leader_ != leader) {
     message.fields.emplace_back("previous_leader", last_leader_->text);
   }
-  if (std::exchange(leaderless_logged_at_, std::nullopt)) {
-    message.fields.emplace_back("leaderless_for",
-                                duration_field(event.time.mono - leader_contact_at_));
+  if (leaderless_logged_at_) {
+    leaderless_logged_at_.reset();
+    message.fields.emplace_back(
+        "leaderless_for", format_duration(round_duration(event.time.mono - leader_contact_at_)));
   }
   leaderless_since_.reset();
   last_leader_ = leader;
@@ -155,12 +177,11 @@ void OperatorLog::handle(const event::LogLine& line, const event::Event& event) 
     return;
   }
   logging::Message message{line.message};
+  message.is_explained = line.code == event::log_codes::clock_ahead;
   for (const auto& [key, value] : line.fields) {
     message.fields.emplace_back(key, value);
   }
-  const logging::Level level = line.level == "error"  ? logging::Level::error
-                               : line.level == "warn" ? logging::Level::warn
-                                                      : logging::Level::info;
+  const logging::Level level = level_of(line);
   if (line.module == "integrity") {
     return logging::log_at(level, message);  // A repair is never left out.
   }
@@ -199,26 +220,33 @@ void OperatorLog::on_link_change(const NodeId& id,
     return;
   }
   if (state != peers::LinkState::up) {
-    peer.since = std::exchange(peer.up, false) ? peer.silent_since.value_or(now) : peer.since;
+    if (peer.up) {
+      peer.up = false;
+      peer.since = peer.silent_since.value_or(now);
+    }
     peer.error = reason;
     return;
   }
-  if (std::exchange(peer.loss_logged, false)) {
+  if (peer.loss_logged) {
+    peer.loss_logged = false;
     log_peer_recovery(id, peer, now - peer.since, now);
   }
-  peer.up = peer.was_connected = true;
+  peer.up = true;
+  peer.was_connected = true;
 }
 
 void OperatorLog::on_disk_space_change(const replica::DiskSpaceChange& change, Instant now) {
-  const logging::Level level = change.space == DiskSpace::enough ? logging::Level::info
-                               : change.space == DiskSpace::low  ? logging::Level::warn
-                                                                 : logging::Level::error;
+  const logging::Level level = level_of(change);
   disk_was_full_ = disk_was_full_ || change.space == DiskSpace::none;
   limiter_.submit("space", level, disk_space_message(change), now);
 }
 
 void OperatorLog::on_log_written(Duration elapsed) {
-  if (std::exchange(disk_was_full_, false) || elapsed < thresholds_.slow_write) {
+  if (disk_was_full_) {
+    disk_was_full_ = false;
+    return;
+  }
+  if (elapsed < thresholds_.slow_write) {
     return;
   }
   ++slow_writes_;
@@ -242,11 +270,17 @@ void OperatorLog::log_peer_loss(const NodeId& id,
                                 logging::Message message,
                                 Instant now) {
   peer.is_flapping = peer.recovery_logged_at && !is_due(peer.recovery_logged_at, now);
-  const std::string dedup_key =
-      message.text + (peer.is_flapping ? " again" : "") + (peer.up ? std::string() : peer.error);
+  std::string dedup_key = message.text;
+  if (peer.is_flapping) {
+    dedup_key += " again";
+  }
+  if (!peer.up) {
+    dedup_key += peer.error;
+  }
   message.fields.insert(message.fields.begin(), logging::Field("peer", id.text));
   if (peer.is_flapping) {
     message.fields.emplace_back("flapping", "true");
+    message.is_explained = false;
   }
   limiter_.submit("peer " + id.text, logging::Level::warn, std::move(message), now, dedup_key);
 }
@@ -254,7 +288,7 @@ void OperatorLog::log_peer_loss(const NodeId& id,
 void OperatorLog::log_peer_recovery(const NodeId& id, Peer& peer, Duration outage, Instant now) {
   peer.recovery_logged_at = now;
   logging::Message message{peer.was_connected ? "peer is reachable again" : "connected to peer",
-                           {{"peer", id.text}, {"after", duration_field(outage)}}};
+                           {{"peer", id.text}, {"after", format_duration(round_duration(outage))}}};
   const std::string dedup_key = message.text + (peer.is_flapping ? " again" : "");
   if (peer.is_flapping) {
     message.fields.emplace_back("flapping", "true");
@@ -270,9 +304,10 @@ void OperatorLog::check_peer_links(Instant now) {
       continue;
     }
     peer.loss_logged = true;
-    const logging::Message message{
+    // A peer's planned restarts also break its connections, so only flapping needs a finding.
+    const logging::Message message = logging::explained(
         peer.was_connected ? "lost connection to peer" : "cannot connect to peer",
-        {{"error", peer.error}}};
+        {{"error", peer.error}});
     log_peer_loss(id, peer, message, now);
   }
 }
@@ -284,18 +319,22 @@ void OperatorLog::check_silent_peers(const std::vector<kv::MemberStatus>& member
     const auto status = std::ranges::find(members, id, &kv::MemberStatus::id);
     const bool is_monitored = peer.up && status != members.end();
     if (!is_monitored || status->reachable) {
-      const Instant since = std::exchange(peer.silent_since, std::nullopt).value_or(now);
-      if (std::exchange(peer.silence_logged, false) && is_monitored) {
+      const Instant since = peer.silent_since.value_or(now);
+      const bool was_logged = peer.silence_logged;
+      peer.silent_since.reset();
+      peer.silence_logged = false;
+      if (was_logged && is_monitored) {
         log_peer_recovery(id, peer, now - since, now);
       }
       continue;
     }
     const Duration silence(std::max<std::int64_t>(status->last_contact_us, 0));
     peer.silent_since = peer.silent_since.value_or(now - silence);
-    if (now - *peer.silent_since >= thresholds_.peer_silent &&
-        !std::exchange(peer.silence_logged, true)) {
-      const logging::Message message{"peer is connected but not responding",
-                                     {{"silent_for", duration_field(now - *peer.silent_since)}}};
+    if (now - *peer.silent_since >= thresholds_.peer_silent && !peer.silence_logged) {
+      peer.silence_logged = true;
+      const logging::Message message{
+          "peer is connected but not responding",
+          {{"silent_for", format_duration(round_duration(now - *peer.silent_since))}}};
       log_peer_loss(id, peer, message, now);
     }
   }
@@ -310,7 +349,7 @@ void OperatorLog::check_absent_members(const std::vector<kv::MemberStatus>& memb
       due = now + repeat_interval;
       limiter_.submit("absent " + name,
                       logging::Level::warn,
-                      logging::Message{text, {{"peer", name}, field}},
+                      logging::explained(text, {{"peer", name}, field}),
                       now);
     }
     absences_[name] = due;
@@ -361,22 +400,23 @@ logging::Message OperatorLog::no_leader_message(Duration duration) const {
       unreachable.push_back(voter);
     }
   }
-  return logging::Message{"no leader; writes are unavailable on this node",
-                          {{"duration", duration_field(duration)},
-                           {"quorum", fmt::format("{}/{}", voters.size() / 2 + 1, voters.size())},
-                           {"unreachable", nodes_field(unreachable)}}};
+  return logging::explained("no leader; writes are unavailable on this node",
+                            {{"duration", format_duration(round_duration(duration))},
+                             {"quorum", fmt::format("{}/{}", voters.size() / 2 + 1, voters.size())},
+                             {"unreachable", nodes_field(unreachable)}});
 }
 
 // A stall is logged only once, because a node can run indefinitely without a receiver for its
 // events.
 void OperatorLog::check_event_delivery(const std::optional<EventStall>& stall, Instant now) {
   if (!stall) {
-    if (std::exchange(event_stall_logged_, false)) {
+    if (event_stall_logged_) {
+      event_stall_logged_ = false;
       limiter_.submit(
           "events", logging::Level::info, logging::Message{"event delivery resumed"}, now);
     }
-  } else if (stall->duration >= thresholds_.stalled_events &&
-             !std::exchange(event_stall_logged_, true)) {
+  } else if (stall->duration >= thresholds_.stalled_events && !event_stall_logged_) {
+    event_stall_logged_ = true;
     limiter_.submit("events",
                     logging::Level::warn,
                     logging::Message{"cannot deliver events; buffering the most recent",
@@ -390,23 +430,25 @@ void OperatorLog::check_disk(const StatusSample& sample, Instant now) {
       now - *sample.writing_since >= thresholds_.stalled_write &&
       is_due(stalled_write_logged_at_, now)) {
     stalled_write_logged_at_ = now;
-    limiter_.submit("disk",
-                    logging::Level::warn,
-                    logging::Message{"disk write is stalled",
-                                     {{"duration", duration_field(now - *sample.writing_since)}}},
-                    now);
+    limiter_.submit(
+        "disk",
+        logging::Level::warn,
+        logging::explained(
+            "disk write is stalled",
+            {{"duration", format_duration(round_duration(now - *sample.writing_since))}}),
+        now);
   }
   if (slow_writes_ == 0 || !is_due(slow_writes_logged_at_, now)) {
     return;
   }
   slow_writes_logged_at_ = now;
   const std::size_t count = std::exchange(slow_writes_, 0);
-  const logging::Message message{
+  const logging::Message message = logging::explained(
       "slow disk writes",
       {{"count", count},
-       {"threshold", duration_field(thresholds_.slow_write)},
-       {"slowest", duration_field(std::exchange(slowest_write_, Duration{}))},
-       {"hint", "measure the disk with `graftd node check`"}}};
+       {"threshold", format_duration(round_duration(thresholds_.slow_write))},
+       {"slowest", format_duration(round_duration(std::exchange(slowest_write_, Duration{})))},
+       {"hint", "measure the disk with `graftd node check`"}});
   limiter_.submit("slow disk", logging::Level::warn, message, now);
 }
 

@@ -2,17 +2,17 @@
 
 #include "core/event/json_line.hpp"
 #include "core/json_writer.hpp"
-#include "net/diagnosis/rules.hpp"
-#include "net/diagnosis/text.hpp"
+#include "core/list_text.hpp"
+#include "net/health/thresholds.hpp"
 
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <array>
 #include <chrono>
 #include <cmath>
 #include <cstddef>
 #include <limits>
+#include <set>
 #include <string_view>
 #include <variant>
 #include <vector>
@@ -28,25 +28,11 @@ constexpr std::size_t backlog_samples_max = 3600;
 // A leader that was just elected or resumed has this long to collect responses.
 constexpr Duration first_responses_time = std::chrono::milliseconds(500);
 
-// The beginnings of the warnings that need no finding of their own: another finding measures the
-// same problem, or they describe what the operator chose.
-constexpr std::array explained_warnings = {"audit: ",
-                                           "authentication ",
-                                           "disk write is stalled",
-                                           "fault ",
-                                           "member has never joined",
-                                           "no leader; ",
-                                           "peer clock ",
-                                           "peer is still unreachable",
-                                           "slow disk writes",
-                                           "slow request",
-                                           "stepped down as leader"};
-
 // Returns the part of `total` that falls into the latency window, and advances the window.
 LatencyCounts advance_window(std::deque<LatencyCounts>& earlier, const LatencyCounts& total) {
   const LatencyCounts recent = total.since(earlier.front());
   earlier.push_back(total);
-  if (earlier.size() > diagnosis::latency_window_seconds) {
+  if (earlier.size() > health::latency_window_seconds) {
     earlier.pop_front();
   }
   return recent;
@@ -62,16 +48,20 @@ std::int64_t to_metric(std::uint64_t value) {
 }
 
 std::string describe_prefix(const std::optional<std::string>& prefix) {
-  return !prefix           ? ""
-         : prefix->empty() ? "all keys"
-                           : '"' + escape_controls(prefix->substr(0, 128)) + '"';
+  if (!prefix) {
+    return "";
+  }
+  if (prefix->empty()) {
+    return "all keys";
+  }
+  return '"' + escape_controls(prefix->substr(0, 128)) + '"';
 }
 
 std::string describe_client(const net::LoadTable::Entry& entry) {
   return entry.client ? entry.client->describe() : "";
 }
 
-void add_outliers(const net::Activity::Outliers& outliers, diagnosis::MemberReport& report) {
+void add_outliers(const net::Activity::Outliers& outliers, health::MemberReport& report) {
   if (const auto& [requests, stages] = outliers.delays; requests > 0) {
     report.slow_periods = outliers.delayed_periods;
     report.slow_requests = to_metric(requests);
@@ -94,15 +84,19 @@ void add_outliers(const net::Activity::Outliers& outliers, diagnosis::MemberRepo
 
 // Takes the worst client of each code, so that many clients with one error do not hide another.
 // One address can fill only half of the list.
-void add_failures(const net::Activity::Outliers& outliers, diagnosis::MemberReport& report) {
+void add_failures(const net::Activity::Outliers& outliers, health::MemberReport& report) {
   std::map<std::string, std::size_t> codes_by_address;
   for (const net::ErrorTable::Entry& entry : outliers.persistent_errors) {
     const auto known =
-        std::ranges::find(report.failures, entry.error.code, &diagnosis::ClientFailure::code);
+        std::ranges::find(report.failures, entry.error.code, &health::ClientFailure::code);
     if (known != report.failures.end()) {
       ++known->other_clients;
-    } else if (report.failures.size() < diagnosis::report_failures_max &&
-               ++codes_by_address[entry.client->address] <= diagnosis::report_failures_max / 2) {
+      continue;
+    }
+    std::size_t& codes = codes_by_address[entry.client->address];
+    ++codes;
+    if (report.failures.size() < health::report_failures_max &&
+        codes <= health::report_failures_max / 2) {
       report.failures.push_back({.code = entry.error.code,
                                  .count = to_metric(entry.count()),
                                  .client = entry.client->describe(),
@@ -112,24 +106,18 @@ void add_failures(const net::Activity::Outliers& outliers, diagnosis::MemberRepo
   }
 }
 
-void add_warnings(const HealthReporter::Inputs& inputs, diagnosis::MemberReport& report) {
+void add_warnings(const HealthReporter::Inputs& inputs, health::MemberReport& report) {
   for (const auto& [latest, duration] : inputs.warnings) {
     const std::string& text = latest.text;
-    // A peer's planned restarts also break its connections.
-    const bool is_single_loss =
-        text.ends_with(" to peer") &&
-        std::ranges::count(latest.fields, "flapping", &logging::Field::key) == 0;
-    if (!is_single_loss &&
-        std::ranges::none_of(explained_warnings,
-                             [&](auto start) { return text.starts_with(start); }) &&
-        std::ranges::count(report.warnings, text, &diagnosis::RepeatedWarning::message) == 0) {
+    if (!latest.is_explained &&
+        std::ranges::count(report.warnings, text, &health::RepeatedWarning::message) == 0) {
       report.warnings.push_back(
           {text, duration.count(), logging::format_message(latest).erase(0, text.size() + 1)});
     }
   }
 }
 
-void add_quota(const HealthReporter::Inputs& inputs, diagnosis::MemberReport& report) {
+void add_quota(const HealthReporter::Inputs& inputs, health::MemberReport& report) {
   const kv::QuotaStatus& quota = inputs.status.quota;
   report.db_bytes = to_metric(quota.used_bytes());
   report.is_quota_strict = quota.is_strict;
@@ -147,9 +135,13 @@ void add_quota(const HealthReporter::Inputs& inputs, diagnosis::MemberReport& re
   report.has_corrupt_alarm = quota.alarms.has(kv::AlarmType::corrupt);
   report.alarm.clear();
   if (quota.alarms.has(kv::AlarmType::no_space)) {
-    report.alarm = quota.is_strict                          ? "strict"
-                   : quota.alarms.has_persistent_no_space() ? "manual"
-                                                            : "automatic";
+    if (quota.is_strict) {
+      report.alarm = "strict";
+    } else if (quota.alarms.has_persistent_no_space()) {
+      report.alarm = "manual";
+    } else {
+      report.alarm = "automatic";
+    }
   }
   if (inputs.largest_prefix) {
     report.largest_prefix_percent = to_metric(inputs.largest_prefix->percent);
@@ -157,11 +149,12 @@ void add_quota(const HealthReporter::Inputs& inputs, diagnosis::MemberReport& re
   }
 }
 
-diagnosis::InjectedFault to_reported_fault(const peers::LinkFault& fault) {
+health::InjectedFault to_reported_fault(const peers::LinkFault& fault) {
+  const std::string_view rpc = fault.rpc == peers::RpcFilter::any ? "" : peers::name_of(fault.rpc);
   return {.peer = fault.peer.text,
           .is_outgoing = fault.direction != peers::LinkDirection::in,
           .is_incoming = fault.direction != peers::LinkDirection::out,
-          .rpc = std::string(fault.rpc == peers::RpcFilter::any ? "" : peers::name_of(fault.rpc)),
+          .rpc = std::string(rpc),
           .delay_us = (fault.delay + fault.jitter).count(),
           .has_jitter = fault.jitter > Duration::zero(),
           .loss_percent = fault.partition ? 100 : std::llround(100 * fault.drop)};
@@ -192,9 +185,7 @@ void append_unsequenced_stat(const event::Event& event,
   out += '\n';
 }
 
-void add_integrity(const IntegrityStatus& status,
-                   WallInstant now,
-                   diagnosis::MemberReport& report) {
+void add_integrity(const IntegrityStatus& status, WallInstant now, health::MemberReport& report) {
   const auto age_of = [&](WallInstant time) {
     return time == WallInstant{} ? std::nullopt
                                  : std::optional(std::max(now - time, Duration{}).count());
@@ -207,25 +198,26 @@ void add_integrity(const IntegrityStatus& status,
   report.names.incident = status.incident.description;
   report.exposure = status.incident.exposure;
   report.repairs = to_metric(status.repairs);
-  diagnosis::NameSet opponents;
+  std::set<std::string> opponents;
   for (const NodeId& voter : status.disputed_with) {
     opponents.insert(voter.text);
   }
-  report.disputed_with = opponents.empty() ? "" : diagnosis::list_text(opponents);
+  report.disputed_with = list_text(opponents);
 }
 
 }  // namespace
 
 // A write to a full disk includes the wait for free space.
 void HealthReporter::on_log_write_finished(Duration elapsed, Instant now) {
-  if (std::exchange(writing_since_, std::nullopt) && !is_disk_full_) {
+  if (writing_since_ && !is_disk_full_) {
     writes_.observe(std::min(elapsed, now - running_since_));
   }
+  writing_since_.reset();
 }
 
 void HealthReporter::on_pause(Duration length, Instant now) {
   running_since_ = now;
-  if (length.count() >= diagnosis::threshold::pause_us) {
+  if (length.count() >= health::threshold::pause_us) {
     pause_ = length;
     pause_ended_at_ = now;
   }
@@ -240,15 +232,17 @@ void HealthReporter::on_message(const raft::Message& message) {
   }
 }
 
-diagnosis::MemberReport HealthReporter::report(const Inputs& inputs) {
+health::MemberReport HealthReporter::report(const Inputs& inputs) {
   const kv::StatusResponse& status = inputs.status;
   const Instant now = inputs.now.mono;
-  diagnosis::MemberReport result{.id = status.id.text,
-                                 .cluster = status.cluster.text,
-                                 .address = status.http_address,
-                                 .leases = to_metric(status.leases),
-                                 .empty_leases = to_metric(status.empty_leases)};
-  if (std::exchange(is_disk_full_, status.disk_space == DiskSpace::none) && !is_disk_full_) {
+  health::MemberReport result{.id = status.id.text,
+                              .cluster = status.cluster.text,
+                              .address = status.http_address,
+                              .leases = to_metric(status.leases),
+                              .empty_leases = to_metric(status.empty_leases)};
+  const bool was_disk_full = is_disk_full_;
+  is_disk_full_ = status.disk_space == DiskSpace::none;
+  if (was_disk_full && !is_disk_full_) {
     writing_since_.reset();
   }
   add_warnings(inputs, result);
@@ -262,7 +256,7 @@ diagnosis::MemberReport HealthReporter::report(const Inputs& inputs) {
   return result;
 }
 
-void HealthReporter::update_state(const Inputs& inputs, diagnosis::MemberReport& report) {
+void HealthReporter::update_state(const Inputs& inputs, health::MemberReport& report) {
   const kv::StatusResponse& status = inputs.status;
   const Instant now = inputs.now.mono;
   report.disk_full = is_disk_full_ || status.disk_space != DiskSpace::enough;
@@ -277,12 +271,12 @@ void HealthReporter::update_state(const Inputs& inputs, diagnosis::MemberReport&
   report.running_us = (now - running_since_).count();
   report.elections = count_elections(status, now);
   if (const Duration age = now - pause_ended_at_;
-      pause_ > Duration::zero() && age.count() < diagnosis::pause_window_us) {
+      pause_ > Duration::zero() && age.count() < health::pause_window_us) {
     report.pause_us = pause_.count();
     report.pause_age_us = age.count();
   }
-  const bool has_applied =
-      std::exchange(applied_index_, status.applied_index) != status.applied_index;
+  const bool has_applied = applied_index_ != status.applied_index;
+  applied_index_ = status.applied_index;
   if (!status.leader || status.integrity.condition > Condition::degraded ||
       (status.last_index <= status.applied_index && status.delayed_writes == 0)) {
     stalled_since_.reset();
@@ -304,7 +298,7 @@ void HealthReporter::update_state(const Inputs& inputs, diagnosis::MemberReport&
   add_peers(inputs, report);
 }
 
-void HealthReporter::add_faults(const Inputs& inputs, diagnosis::MemberReport& report) {
+void HealthReporter::add_faults(const Inputs& inputs, health::MemberReport& report) {
   const Instant now = inputs.now.mono;
   auto earlier = std::exchange(faults_, {});
   report.faults.clear();
@@ -321,26 +315,27 @@ void HealthReporter::add_faults(const Inputs& inputs, diagnosis::MemberReport& r
   }
 }
 
-void HealthReporter::add_unstarted(const Inputs& inputs, diagnosis::MemberReport& report) {
+void HealthReporter::add_unstarted(const Inputs& inputs, health::MemberReport& report) {
   const Instant now = inputs.now.mono;
   std::erase_if(unstarted_since_,
                 [&](const auto& entry) { return !inputs.members.unstarted.contains(entry.first); });
   report.unstarted.clear();
   for (const auto& [id, member] : inputs.members.unstarted) {
     const Instant since = unstarted_since_.try_emplace(id, now).first->second;
-    report.unstarted.push_back(
-        {.id = member.name.empty() ? fmt::format("{:x}", id) : member.name,
-         .peer_url = member.peer_urls.empty() ? "" : member.peer_urls.front(),
-         .is_learner = member.is_learner,
-         .waiting_us = (now - since).count()});
+    const std::string name = member.name.empty() ? fmt::format("{:x}", id) : member.name;
+    const std::string peer_url = member.peer_urls.empty() ? "" : member.peer_urls.front();
+    report.unstarted.push_back({.id = name,
+                                .peer_url = peer_url,
+                                .is_learner = member.is_learner,
+                                .waiting_us = (now - since).count()});
   }
 }
 
 // Growth is steady if it holds between all samples that are one step apart. A member that catches
 // up shows no trend.
-void HealthReporter::add_limits(const Inputs& inputs, diagnosis::MemberReport& report) {
+void HealthReporter::add_limits(const Inputs& inputs, health::MemberReport& report) {
   constexpr std::size_t step = 10;
-  std::vector<diagnosis::LimitUse> uses = inputs.limits;
+  std::vector<health::LimitUse> uses = inputs.limits;
   uses.push_back({.name = "quota",
                   .is_bytes = true,
                   .used = report.live_bytes + report.history_bytes,
@@ -350,11 +345,11 @@ void HealthReporter::add_limits(const Inputs& inputs, diagnosis::MemberReport& r
                   .consumer = report.names.largest_prefix});
   const bool has_trend = samples_.size() > 3 * step && sample(3 * step).leases;
   for (std::size_t i = 0; i < uses.size(); ++i) {
-    diagnosis::LimitUse& use = uses[i];
+    health::LimitUse& use = uses[i];
     samples_.front().limits_used.push_back(use.used);
     const auto used = [&](std::size_t age) { return sample(age).limits_used[i]; };
     for (std::size_t age = 0; age < std::min(step, samples_.size()); ++age) {
-      use.full_seconds += 100 * used(age) >= diagnosis::nearly_full_percent * use.limit ? 1 : 0;
+      use.full_seconds += 100 * used(age) >= health::nearly_full_percent * use.limit ? 1 : 0;
     }
     std::int64_t growth = use.used;
     for (std::size_t age = 0; age <= 2 * step; ++age) {
@@ -364,13 +359,13 @@ void HealthReporter::add_limits(const Inputs& inputs, diagnosis::MemberReport& r
     if (use.name == "leases") {
       use.consumer = report.names.lease_client;
     }
-    if (use.limit > 0 && (use.full_seconds > 0 || diagnosis::is_running_out(use))) {
+    if (use.limit > 0 && (use.full_seconds > 0 || health::is_running_out(use))) {
       report.limits.push_back(std::move(use));
     }
   }
 }
 
-void HealthReporter::add_trends(const Inputs& inputs, diagnosis::MemberReport& report) {
+void HealthReporter::add_trends(const Inputs& inputs, health::MemberReport& report) {
   constexpr std::size_t samples_max = 61;
   constexpr std::size_t fill_step = 5;  // The rate must hold in each of three such steps.
   const kv::StatusResponse& status = inputs.status;
@@ -390,10 +385,9 @@ void HealthReporter::add_trends(const Inputs& inputs, diagnosis::MemberReport& r
     return 100 * (sample(to).starved_time - sample(from).starved_time) /
            std::max(sample(to).time - sample(from).time, Duration(1));
   };
-  report.starved_percent = starved_percent(diagnosis::starvation_window_seconds, 0);
-  for (std::size_t age = 0; age < diagnosis::starvation_window_seconds; ++age) {
-    report.starved_seconds +=
-        starved_percent(age + 1, age) >= diagnosis::starved_percent_min ? 1 : 0;
+  report.starved_percent = starved_percent(health::starvation_window_seconds, 0);
+  for (std::size_t age = 0; age < health::starvation_window_seconds; ++age) {
+    report.starved_seconds += starved_percent(age + 1, age) >= health::starved_percent_min ? 1 : 0;
   }
   for (std::size_t age = 0; age < samples_.size() && sample(age).leases; ++age) {
     report.lease_growth = report.leases - to_metric(*sample(age).leases);
@@ -411,16 +405,16 @@ void HealthReporter::add_trends(const Inputs& inputs, diagnosis::MemberReport& r
   report.disk_fill_bytes_per_second = std::max<std::int64_t>(rate, 0);
 }
 
-void HealthReporter::add_latencies(const Inputs& inputs, diagnosis::MemberReport& report) {
+void HealthReporter::add_latencies(const Inputs& inputs, health::MemberReport& report) {
   const LatencyCounts writes = advance_window(earlier_writes_, writes_);
   report.fsyncs = writes.count();
   report.fsync_p50_us = writes.percentile_us(50);
   report.fsync_p99_us = writes.percentile_us(99);
-  report.fsync_slow_us = writes.sum_from_us(diagnosis::slow_fsync_us);
+  report.fsync_slow_us = writes.sum_from_us(health::slow_fsync_us);
   if (writing_since_) {
     report.fsync_pending_us = (inputs.now.mono - std::max(*writing_since_, running_since_)).count();
   }
-  if (report.fsync_pending_us >= diagnosis::slow_fsync_us) {
+  if (report.fsync_pending_us >= health::slow_fsync_us) {
     report.fsync_p99_us = std::max(report.fsync_p99_us.value_or(0), report.fsync_pending_us);
   }
   const std::chrono::duration<double> interval = inputs.now.mono - reported_at_;
@@ -429,7 +423,7 @@ void HealthReporter::add_latencies(const Inputs& inputs, diagnosis::MemberReport
   report.request_p99_us = advance_window(earlier_requests_, inputs.requests).percentile_us(99);
 }
 
-void HealthReporter::add_peers(const Inputs& inputs, diagnosis::MemberReport& report) {
+void HealthReporter::add_peers(const Inputs& inputs, health::MemberReport& report) {
   const Instant now = inputs.now.mono;
   std::vector<std::int64_t> round_trips;
   std::vector<std::int64_t> clock_offsets = {0};
@@ -450,18 +444,18 @@ void HealthReporter::add_peers(const Inputs& inputs, diagnosis::MemberReport& re
       continue;
     }
     const bool cannot_connect = !link.error.empty();
-    diagnosis::PeerMetrics peer{
-        .id = member.id.text,
-        .silent_us = std::max(now - link.last_contact, Duration(0)).count(),
-        .shut_down = link.shut_down,
-        .rejected = link.rejected,
-        .error = link.error,
-        .error_us = cannot_connect ? (now - link.failing_since).count() : 0,
-        .lost = (cannot_connect && link.last_contact <= link.failing_since) ||
-                (expects_responses && !member.reachable),
-        .is_learner = member.member.role == MemberRole::learner,
-        .address = member.member.http_address};
-    const auto& earlier = sample(diagnosis::loss_window_seconds).losses;
+    health::PeerMetrics peer{.id = member.id.text,
+                             .silent_us = std::max(now - link.last_contact, Duration(0)).count(),
+                             .shut_down = link.shut_down,
+                             .rejected = link.rejected,
+                             .error = link.error,
+                             .error_code = link.error_code,
+                             .error_us = cannot_connect ? (now - link.failing_since).count() : 0,
+                             .lost = (cannot_connect && link.last_contact <= link.failing_since) ||
+                                     (expects_responses && !member.reachable),
+                             .is_learner = member.member.role == MemberRole::learner,
+                             .address = member.member.http_address};
+    const auto& earlier = sample(health::loss_window_seconds).losses;
     const peers::LinkLosses before =
         earlier.contains(member.id) ? earlier.at(member.id) : peers::LinkLosses{};
     peer.lossy_seconds = link.losses.lossy_intervals - before.lossy_intervals;
@@ -480,7 +474,7 @@ void HealthReporter::add_peers(const Inputs& inputs, diagnosis::MemberReport& re
     report.peers.push_back(std::move(peer));
   }
   std::erase_if(backlogs_, [&](const auto& backlog) {
-    const diagnosis::PeerMetrics* peer = report.find_peer(backlog.first);
+    const health::PeerMetrics* peer = report.find_peer(backlog.first);
     return peer == nullptr || inputs.status.role != RaftRole::leader || !peer->rtt_us;
   });
   report.rtt_us = lower_median(round_trips);
@@ -502,7 +496,7 @@ Duration HealthReporter::shortest_round_trip(const NodeId& peer, Duration latest
 
 void HealthReporter::add_lag(const Inputs& inputs,
                              const kv::MemberStatus& member,
-                             diagnosis::PeerMetrics& peer) {
+                             health::PeerMetrics& peer) {
   const Index match = member.match_index;
   const Index commit = inputs.status.commit_index;
   Backlog& backlog = backlogs_[peer.id];
@@ -526,19 +520,18 @@ std::int64_t HealthReporter::count_elections(const kv::StatusResponse& status, I
     leader_term_ = status.term;
     leader_since_ = now;
   }
-  while (!elections_.empty() &&
-         (now - elections_.front()).count() > diagnosis::election_window_us) {
+  while (!elections_.empty() && (now - elections_.front()).count() > health::election_window_us) {
     elections_.pop_front();
   }
   return static_cast<std::int64_t>(elections_.size());
 }
 
-void PublishedReport::set(diagnosis::MemberReport report, bool is_open) {
+void PublishedReport::set(health::MemberReport report, bool is_open) {
   const std::scoped_lock lock(mutex_);
   is_open_ = is_open;
-  with_names_ = diagnosis::encode_report(report);
+  with_names_ = health::encode_report(report);
   report.withhold_names();
-  without_names_ = diagnosis::encode_report(report);
+  without_names_ = health::encode_report(report);
 }
 
 std::string PublishedReport::get(bool with_names) const {

@@ -1,7 +1,7 @@
 #include "cmd/node/monitoring/largest_prefix.hpp"
 
 #include "cmd/cli/logging/log.hpp"
-#include "net/diagnosis/rules.hpp"
+#include "net/health/thresholds.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -21,7 +21,7 @@ constexpr std::ptrdiff_t prefix_depth_max = 4;
 }  // namespace
 
 void LargestPrefix::on_tick(Instant now, bool is_filling_fast) {
-  constexpr auto warning_percent = static_cast<std::uint64_t>(diagnosis::nearly_full_percent);
+  constexpr auto warning_percent = static_cast<std::uint64_t>(health::nearly_full_percent);
   const kv::QuotaStatus& quota = replica_.store().quota().status();
   Fullness fullness = Fullness::has_room;
   if (quota.alarms.has(kv::AlarmType::no_space)) {
@@ -35,7 +35,8 @@ void LargestPrefix::on_tick(Instant now, bool is_filling_fast) {
     read_.reset();
     result_.reset();
   }
-  const bool has_risen = fullness > std::exchange(fullness_, fullness);
+  const bool has_risen = fullness > fullness_;
+  fullness_ = fullness;
   const bool is_due = now >= next_search_ && !read_;
   if (fullness >= Fullness::would_reject ? has_risen || is_due
                                          : (has_risen || is_filling_fast) && is_due) {
@@ -64,7 +65,9 @@ void LargestPrefix::run_slice() {
     const kv::Usage usage = std::move(read_->result());
     read_.reset();
     const bool is_first = total_bytes_ == 0;
-    total_bytes_ = is_first ? usage.total.bytes() : total_bytes_;
+    if (is_first) {
+      total_bytes_ = usage.total.bytes();
+    }
     if (!usage.largest.empty() && usage.largest.front().prefix != largest_.prefix &&
         (is_first || 4 * usage.largest.front().bytes() >= total_bytes_)) {
       largest_ = usage.largest.front();

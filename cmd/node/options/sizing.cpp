@@ -1,8 +1,8 @@
 #include "cmd/node/options/sizing.hpp"
 
 #include "cmd/cli/flag_values.hpp"
-#include "core/kv/quota.hpp"
-#include "core/replica/write_throttle.hpp"
+#include "core/kv/quota/quota.hpp"
+#include "core/replica/writes/write_throttle.hpp"
 
 #include <fmt/core.h>
 

@@ -11,7 +11,7 @@ namespace graftd::node {
 namespace {
 
 struct ReportingNode {
-  diagnosis::MemberReport tick() {
+  health::MemberReport tick() {
     now += std::chrono::seconds(1);
     return reporter.report({.now = {now, {}},
                             .status = status,
@@ -28,7 +28,7 @@ struct ReportingNode {
   kv::MembersResponse members;
   std::map<NodeId, peers::LinkHealth> links;
   LatencyCounts requests;
-  std::vector<diagnosis::LimitUse> limits;
+  std::vector<health::LimitUse> limits;
   logging::RecurringWarnings warnings;
 };
 
@@ -99,6 +99,15 @@ TEST_CASE_FIXTURE(ReportingNode,
     tick();
   }
   CHECK(tick().limits.at(0).growth_per_minute == 5400);
+}
+
+TEST_CASE_FIXTURE(ReportingNode, "a recurring warning that is explained is not reported") {
+  for (int minute = 0; minute < 3; ++minute) {
+    warnings.add(logging::explained("never seen before"), now);
+    now += std::chrono::minutes(1);
+  }
+  REQUIRE(warnings.list(now).size() == 1);
+  CHECK(tick().warnings.empty());
 }
 
 TEST_CASE_FIXTURE(ReportingNode, "any warning is reported while it recurs, but a burst is not") {

@@ -1,6 +1,6 @@
 #include "test/sim/search/administrator.hpp"
 
-#include "core/replica/member_change.hpp"
+#include "core/replica/membership/member_change.hpp"
 
 #include <fmt/core.h>
 
@@ -13,13 +13,13 @@ namespace {
 constexpr Duration request_timeout = std::chrono::seconds(3);
 // A removal whose outcome is unknown may still take effect for this long.
 constexpr Duration removal_grace_period = std::chrono::seconds(12);
-// Matches drain_timeout in cmd/node/shutdown.cpp.
+// Matches drain_timeout in cmd/node/serving/shutdown.cpp.
 constexpr Duration drain_time = std::chrono::seconds(1);
 constexpr Duration retry_delay = std::chrono::milliseconds(300);
 
 }  // namespace
 
-Administrator::Administrator(Cluster& cluster)
+Administrator::Administrator(CheckedCluster& cluster)
     : cluster_(cluster), memberships_(cluster.nodes.size(), Membership::outside) {
   const std::size_t initial_voters = cluster.plan.starts_with_one_node ? 1 : cluster.plan.voters;
   std::fill_n(memberships_.begin(), initial_voters, Membership::member);
@@ -344,7 +344,7 @@ void Administrator::transfer_leadership() {
       });
 }
 
-// Follows the sequence in cmd/node/shutdown.cpp.
+// Follows the sequence in cmd/node/serving/shutdown.cpp.
 void Administrator::stop_member(std::size_t node_index) {
   Node& node = *cluster_.nodes[node_index];
   if (!node.running() || node.paused() || is_shutdown_requested(node_index, node.generation())) {
@@ -372,8 +372,8 @@ void Administrator::finish_shutdown(std::size_t node_index, std::uint64_t genera
   }
   node.step(replica::ExternalEvent{event::NodeStop{.reason = "asked"}});
   stop_emitted_[node_index] = generation;
-  // The node normally exits when it emits NodeStop (see Cluster::on_events()). This timeout ends it
-  // if a stalled disk holds the event back.
+  // The node normally exits when it emits NodeStop (see CheckedCluster::on_events()). This timeout
+  // ends it if a stalled disk holds the event back.
   cluster_.scheduler.after(drain_time, [&node, generation] {
     if (node.generation() == generation) {
       node.crash(clean_shutdown_reason);

@@ -11,13 +11,15 @@
  * @property {string|null} [vote]
  * @property {string} alive "up", "silent", "paused" or "stopped".
  * @property {number} [inc] The incarnation.
- * @property {boolean} [inferred] True if the state was derived from plain-text logs.
  * @property {number} [last_seen] µs on the server's clock.
  */
 
 /** @typedef {{id: string, kind: string, nodes?: string[], peer?: string, text?: string}} Fault */
 /** @typedef {{rule: string, text: string, n?: number}} Violation */
-/** @typedef {{level: string, text: string}} Verdict A one-line health summary. */
+/**
+ * @typedef {{level: string, text: string, progress?: string}} Verdict A one-line health summary.
+ *   `progress` is the part of `text` that changes with every write.
+ */
 
 /**
  * @typedef {object} Check The result of vizor's check of one Raft invariant.
@@ -60,7 +62,6 @@
  * @property {string} [lvl] The log level.
  * @property {string} [text] A one-sentence description.
  * @property {boolean} [late] True if it arrived after later events had been sent to the UI.
- * @property {Record<string, unknown>} [inferred] Node state that vizor derived from a log line.
  * @property {Record<string, any>} [d] The fields that are specific to the type.
  */
 

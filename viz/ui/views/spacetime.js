@@ -181,7 +181,10 @@ export class SpaceTimeView extends HTMLElement {
     if (!Number.isFinite(start)) return;
     // The lessons are about heartbeats and timeouts too.
     const isLesson = store.view === "lesson";
-    if (isLesson !== this.isLesson) this.byTime = this.isLesson = isLesson;
+    if (isLesson !== this.isLesson) {
+      this.isLesson = isLesson;
+      this.byTime = isLesson;
+    }
     const exchange = this.byTime ? undefined : store.replay.exchanges.before(store.cursorEnd);
     if (!this.byTime && !exchange) this.#loadExchange(store);
     const events = exchange?.events().filter(({ n }) => n < (store.paused?.n ?? Infinity)) ?? [];
@@ -264,7 +267,7 @@ export class SpaceTimeView extends HTMLElement {
       ? ` · ${formatCount(scene.hiddenHeartbeats)} heartbeats hidden` : "";
     const hint = scene.arrows.length + scene.hiddenHeartbeats === 0 ? TRACE_HINT : hidden;
     setText(this.legend,
-      `${spanText(this.span)} · ${formatCount(scene.arrows.length)} messages${hint}`);
+      `${formatDuration(this.span)} in view · ${formatCount(scene.arrows.length)} messages${hint}`);
     paintFaults(context, scene, axis, height);
     paintTicks(context, start, this.span, axis, height, store.journal.timeAt(store.journal.first));
     this.#paint(context, store, scene, names, axis);
@@ -328,7 +331,9 @@ export class SpaceTimeView extends HTMLElement {
     const faded = (/** @type {Dot} */ dot) => store.onlyCauses && !chain.has(dot.n);
     for (const dot of scene.dots) {
       const [x, y] = [axis(dot.at, dot.n), lane(dot.lane)];
-      context.globalAlpha = faded(dot) ? 0.15 : dot.n >= store.cursorEnd ? 0.4 : 1;
+      if (faded(dot)) context.globalAlpha = 0.15;
+      else if (dot.n >= store.cursorEnd) context.globalAlpha = 0.4;
+      else context.globalAlpha = 1;
       context.fillStyle = colorOf(dot);
       context.strokeStyle = themeColor("page");
       context.lineWidth = 1.5;
@@ -339,7 +344,7 @@ export class SpaceTimeView extends HTMLElement {
     context.globalAlpha = 1;
     // Place the labels of new leaders first, because a label that would overlap another is dropped.
     const named = scene.dots.filter((dot) => dot.label !== "" && !faded(dot));
-    named.sort((a, b) => Number(/^leader/.test(b.label)) - Number(/^leader/.test(a.label)));
+    named.sort((a, b) => Number(b.elected) - Number(a.elected));
     for (const dot of named) {
       const [x, y] = [axis(dot.at, dot.n), lane(dot.lane)];
       labels.paint(dot.label, colorOf(dot), [[x, y - 13], [x, y + 13]]);
@@ -359,10 +364,4 @@ function titleOf({ kind, origin, term, entry, marks }, { replay }) {
     case "catch-up":
       return `Catch-up of ${sanitize([...new Set(marks.map(({ node }) => node))].join(", "), 40)}`;
   }
-}
-
-/** @param {number} us */
-function spanText(us) {
-  const [value, unit] = us < 1e6 ? [us / 1000, "ms"] : [us / 1e6, "s"];
-  return `${value.toFixed(value < 10 ? 1 : 0)} ${unit} in view`;
 }

@@ -1,0 +1,84 @@
+#include "cmd/node/storage/scrubber.hpp"
+
+#include "net/loop/clock.hpp"
+
+#include <boost/asio/post.hpp>
+
+#include <algorithm>
+
+namespace graftd::node {
+namespace {
+
+constexpr std::uint64_t scrub_step_bytes = 256 << 10;
+
+// A small store is verified quickly. A larger one is always being verified, so that must be cheap.
+// Its files can be three times as large, and a pass must still end within a day.
+Duration scrub_step_interval(std::uint64_t store_bytes) {
+  using namespace std::chrono_literals;
+  const auto steps = static_cast<std::int64_t>(store_bytes / scrub_step_bytes + 1);
+  return std::min(std::clamp<Duration>(steps * 250us, 100ms, 1s), Duration(6h) / steps);
+}
+
+}  // namespace
+
+Scrubber::Scrubber(boost::asio::io_context& loop,
+                   Duration period,
+                   std::vector<Step> steps,
+                   std::function<void(WallInstant)> on_finished)
+    : timer_(loop), period_(period), on_finished_(std::move(on_finished)) {
+  for (Step& step : steps) {
+    parts_.push_back({std::move(step)});
+  }
+  schedule();
+}
+
+void Scrubber::hurry() {
+  for (Part& part : parts_) {
+    part.next_pass = {};
+  }
+}
+
+void Scrubber::schedule() {
+  timer_.expires_after(scrub_step_interval(store_bytes_));
+  timer_.async_wait([this](boost::system::error_code error) {
+    if (!error) {
+      std::ranges::for_each(parts_, std::bind_front(&Scrubber::run_step, this));
+      schedule();
+    }
+  });
+}
+
+void Scrubber::run_step(Part& part) {
+  if (const Timestamps now = net::timestamps_now();
+      part.started_at == WallInstant{} && now.mono >= part.next_pass) {
+    part.started_at = now.wall;
+    part.next_pass = now.mono + period_;
+  }
+  if (part.started_at == WallInstant{} || part.is_busy) {
+    return;
+  }
+  part.is_busy = true;
+  const auto done = [this, &part, executor = timer_.get_executor()](bool is_complete) {
+    boost::asio::post(executor, [this, &part, is_complete] {
+      part.is_busy = false;
+      if (is_complete) {
+        on_pass_complete(part);
+      }
+    });
+  };
+  part.step(scrub_step_bytes, done);
+}
+
+void Scrubber::on_pass_complete(Part& part) {
+  part.verified_since = std::exchange(part.started_at, {});
+  const WallInstant since =
+      std::ranges::min_element(parts_, {}, &Part::verified_since)->verified_since;
+  if (since != WallInstant{}) {
+    for (Part& each : parts_) {
+      each.verified_since = {};
+    }
+    on_finished_(since);
+  }
+}
+
+}  // namespace graftd::node

@@ -1,0 +1,481 @@
+#include "viz/diagnosis/verdict.hpp"
+
+#include "core/duration.hpp"
+#include "core/list_text.hpp"
+#include "net/health/links.hpp"
+#include "viz/diagnosis/rules.hpp"
+#include "viz/diagnosis/text.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <array>
+#include <cstddef>
+#include <tuple>
+#include <utility>
+
+namespace graftd::viz::diagnosis {
+namespace {
+
+// A member's last signs of life reach different receivers within this time, because it sends probes
+// and reports once per second.
+constexpr std::int64_t last_signs_us = 1'300'000;
+constexpr const char* writes_unavailable = "Writes are unavailable.";
+constexpr const char* writes_rejected = "Writes that add data are rejected.";
+
+bool is_lost(const health::PeerMetrics& peer, const MemberReport& by) {
+  return peer.lost || std::min(peer.silent_us, by.running_us) >= threshold::silence_us;
+}
+
+// Returns a sentence such as "a and b are down."
+std::string state_sentence(const NameSet& names, Standing standing) {
+  const char* verb = names.size() > 1 ? "are" : "is";
+  if (standing == Standing::leaderless || standing == Standing::unstarted) {
+    verb = names.size() > 1 ? "have" : "has";
+  }
+  return fmt::format("{} {} {}.", list_text(names), verb, describe(standing));
+}
+
+bool has_finding(const Verdict& verdict,
+                 const std::string& id,
+                 CauseCode cause,
+                 Severity at_least) {
+  return std::ranges::any_of(verdict.findings, [&](const Finding& finding) {
+    return finding.cause == cause && finding.severity >= at_least &&
+           std::ranges::count(finding.members, id) > 0;
+  });
+}
+
+const Finding* find_lost_quorum(const Verdict& verdict) {
+  const auto found = std::ranges::find(verdict.findings, CauseCode::quorum_lost, &Finding::cause);
+  return found == verdict.findings.end() ? nullptr : &*found;
+}
+
+// The current reports of one cluster, and what follows from them.
+class Testimony {
+ public:
+  Testimony(const std::vector<MemberReport>& reports, std::int64_t now_us) {
+    for (const MemberReport& report : reports) {
+      if (is_current(report, now_us)) {
+        current_.emplace(report.id, &report);
+      }
+    }
+    for (const auto& [id, report] : current_) {
+      for (const health::PeerMetrics& peer : report->peers) {
+        if (has_exited(peer, *report)) {
+          down_.insert(peer.id);
+        }
+      }
+    }
+    std::erase_if(current_, [this](const auto& entry) { return down_.contains(entry.first); });
+    const auto rank = [](const MemberReport* report) {
+      return std::tuple(!report->is_outside,
+                        !report->leader.empty(),
+                        report->term,
+                        report->leader == report->id,
+                        report->observed_us);
+    };
+    for (const auto& [id, report] : current_) {
+      if (witness_ == nullptr || rank(report) > rank(witness_)) {
+        witness_ = report;
+      }
+    }
+  }
+
+  bool empty() const { return current_.empty(); }
+
+  // Sets `writes`, `leader` and `members`. This and the following functions require a report.
+  void assess(Verdict& verdict) const {
+    const NameSet voting = voters();
+    std::size_t in_contact = 0;
+    std::size_t not_ruled_out = 0;
+    for (const std::string& id : voting) {
+      const health::PeerMetrics* peer = witness_->find_peer(id);
+      if (peer == nullptr || !is_lost(*peer, *witness_)) {
+        ++in_contact;
+      }
+      if (!denies_leader(id)) {
+        ++not_ruled_out;
+      }
+    }
+    if (!voting.empty() && 2 * not_ruled_out <= voting.size()) {
+      verdict.writes = Writes::unavailable;
+    } else if (witness_->leader == witness_->id && 2 * in_contact > voting.size()) {
+      const bool rejects =
+          !witness_->alarm.empty() || witness_->has_corrupt_alarm || witness_->disk_full;
+      verdict.leader = witness_->id;
+      if (witness_->stalled_us >= threshold::stalled_us) {
+        verdict.writes = Writes::unavailable;
+      } else if (rejects) {
+        verdict.writes = Writes::rejected;
+      } else {
+        verdict.writes = Writes::available;
+      }
+    }
+    for (const health::UnstartedPeer& peer : witness_->unstarted) {
+      verdict.members[peer.id] = Standing::unstarted;
+    }
+    for (const health::PeerMetrics& peer : witness_->peers) {
+      verdict.members[peer.id] = standing_of(peer.id, !verdict.leader.empty());
+    }
+    for (const auto& [id, report] : current_) {
+      const bool is_delayed = id != verdict.leader &&
+                              has_finding(verdict, id, CauseCode::slow_link, Severity::critical) &&
+                              !has_sound_link(id, verdict.leader);
+      verdict.members[id] =
+          is_delayed ? Standing::delayed : standing_of(id, !verdict.leader.empty());
+    }
+  }
+
+  NameSet voters() const {
+    NameSet names;
+    if (witness_->role != "learner" && !witness_->is_outside) {
+      names.insert(witness_->id);
+    }
+    for (const health::PeerMetrics& peer : witness_->peers) {
+      if (!peer.is_learner) {
+        names.insert(peer.id);
+      }
+    }
+    return names;
+  }
+
+  const MemberReport& witness() const { return *witness_; }
+
+  bool has_sound_link(const std::string& a, const std::string& b) const {
+    return find(a) != nullptr && find(b) != nullptr &&
+           (a == b || is_link_sound(*find(a), *find(b)));
+  }
+
+  // Returns true if a voter has lost its leader so recently that an election may still succeed.
+  bool is_electing() const {
+    return std::ranges::any_of(voters(), [this](const std::string& id) {
+      const MemberReport* report = find(id);
+      return report != nullptr && report->leaderless_us && !is_election_overdue(*report);
+    });
+  }
+
+  // Returns the current report of `id`, or null.
+  const MemberReport* find(const std::string& id) const {
+    const auto found = current_.find(id);
+    return found == current_.end() ? nullptr : found->second;
+  }
+
+ private:
+  // A firewall refuses connections too, but then the peer shows later signs of life.
+  bool has_exited(const health::PeerMetrics& peer, const MemberReport& by) const {
+    if (!is_lost(peer, by) || peer.error_code != DialError::refused) {
+      return false;
+    }
+    const std::int64_t contact_us = by.observed_us - peer.silent_us;
+    return std::ranges::none_of(current_, [&](const auto& entry) {
+      const MemberReport& other = *entry.second;
+      const std::int64_t later_us = other.observed_us - contact_us;
+      if (other.id == peer.id) {
+        return later_us > std::min(last_signs_us, other.running_us);
+      }
+      const health::PeerMetrics* link = other.find_peer(peer.id);
+      return link != nullptr && link->rtt_us && later_us - link->silent_us > last_signs_us;
+    });
+  }
+
+  // Returns true if `id` reports having no leader, unless the witness has found one since.
+  bool denies_leader(const std::string& id) const {
+    const MemberReport* report = find(id);
+    return report != nullptr && report->leader.empty() &&
+           (witness_->leader.empty() || std::tie(report->term, report->observed_us) >=
+                                            std::tie(witness_->term, witness_->observed_us));
+  }
+
+  Standing standing_of(const std::string& id, bool witness_leads) const {
+    const health::PeerMetrics* link = witness_->find_peer(id);
+    const bool is_out_of_contact = link != nullptr && is_lost(*link, *witness_);
+    const MemberReport* report = find(id);
+    if (report == nullptr) {
+      // A minority that is refused by all others may be behind a firewall.
+      if (down_.contains(id) &&
+          (witness_leads || 2 * current_.size() > witness_->peers.size() + 1)) {
+        return Standing::down;
+      }
+      return is_out_of_contact || down_.contains(id) ? Standing::unreachable : Standing::unreported;
+    }
+    // The leader and a member that has just started need a moment to learn of each other.
+    if (witness_leads && report->is_recovering && report->running_us < last_signs_us) {
+      return Standing::recovering;
+    }
+    if (report->is_outside || (witness_leads && link == nullptr && report != witness_)) {
+      return Standing::outside;
+    }
+    if (is_out_of_contact &&
+        (report->disk_full || report->fsync_pending_us >= health::slow_fsync_us)) {
+      return Standing::stalled;
+    }
+    if (witness_leads && (is_out_of_contact || (report->leader == id && report != witness_))) {
+      return Standing::unreachable;
+    }
+    if (report->leader.empty()) {
+      return Standing::leaderless;
+    }
+    if (report->stalled_us >= threshold::stalled_us) {
+      return Standing::stalled;
+    }
+    return report->is_recovering ? Standing::recovering : Standing::serving;
+  }
+
+  std::map<std::string, const MemberReport*> current_;  // By ID, without the members that are down.
+  NameSet down_;
+  // The best-informed report: that of the leader of the highest term, or else of a follower of it.
+  const MemberReport* witness_ = nullptr;
+};
+
+// Returns the voters that are known to be able to stand in for one that fails. All links among them
+// are sound, so that any majority of them can elect a leader.
+NameSet working_voters(const Verdict& verdict, const Testimony& testimony) {
+  constexpr std::array impairments = {
+      CauseCode::slow_disk, CauseCode::disk_full, CauseCode::replication_lag};
+  NameSet working = testimony.voters();
+  std::erase_if(working, [&](const std::string& id) {
+    return verdict.members.at(id) != Standing::serving || testimony.find(id)->is_rolled_back ||
+           has_finding(verdict, id, CauseCode::data_corrupt, Severity::critical) ||
+           std::ranges::any_of(impairments, [&](CauseCode cause) {
+             return has_finding(verdict, id, cause, Severity::warning);
+           });
+  });
+  const auto unsound_links = [&](const std::string& id) {
+    return std::ranges::count_if(
+        working, [&](const std::string& other) { return !testimony.has_sound_link(id, other); });
+  };
+  while (!working.empty()) {
+    const auto worst = std::ranges::max_element(working, {}, unsound_links);
+    if (unsound_links(*worst) == 0) {
+      break;
+    }
+    working.erase(worst);
+  }
+  return working;
+}
+
+std::string describe_tolerance(const Verdict& verdict, const Testimony& testimony) {
+  const NameSet voters = testimony.voters();
+  if (voters.size() == 1) {
+    return "It is the only voter.";
+  }
+  const NameSet working = working_voters(verdict, testimony);
+  // Late replies keep a leader in office, so its links count even if it is not among those voters.
+  const auto usable = std::ranges::count_if(
+      working, [&](const std::string& id) { return testimony.has_sound_link(id, verdict.leader); });
+  const auto spare = usable - std::ssize(voters) / 2 - 1;
+  const auto is_unreported = [&](const std::string& id) {
+    return verdict.members.at(id) == Standing::unreported;
+  };
+  if (spare <= 0 && std::ranges::any_of(voters, is_unreported)) {
+    return "It is unknown whether the cluster would survive a failure.";
+  }
+  return fmt::format("{} of {} voters work normally, and {} may fail.",
+                     working.size(),
+                     voters.size(),
+                     spare > 0 ? std::to_string(spare) : "none");
+}
+
+using Sentences = std::vector<std::string>;
+
+// Adds a sentence for each standing other than `serving` and `implied`, the worst first.
+void add_standings(const Verdict& verdict,
+                   Sentences& sentences,
+                   Standing implied = Standing::serving) {
+  std::map<Standing, NameSet> impaired;
+  for (const auto& [id, standing] : verdict.members) {
+    if (standing != Standing::serving && standing != implied) {
+      impaired[standing].insert(id);
+    }
+  }
+  for (const auto& [standing, names] : impaired) {
+    sentences.push_back(state_sentence(names, standing));
+  }
+}
+
+// Adds the worst injected fault, unless it is too mild to explain the state of the cluster.
+void add_injected_fault(const Verdict& verdict, Sentences& sentences) {
+  const auto fault = std::ranges::find_if(verdict.findings, [](const Finding& finding) {
+    return finding.is_injected && finding.cause != CauseCode::quorum_lost;
+  });
+  if (fault == verdict.findings.end()) {
+    return;
+  }
+  const bool is_headline = fault == verdict.findings.begin() &&
+                           std::ranges::all_of(verdict.members, [](const auto& entry) {
+                             return entry.second == Standing::serving;
+                           });
+  const Finding* lost_quorum = find_lost_quorum(verdict);
+  if (lost_quorum != nullptr ? lost_quorum->is_injected
+                             : is_headline || fault->severity == Severity::critical) {
+    sentences.push_back(fault->explanation);
+  }
+}
+
+Sentences explain_leadership(const Verdict& verdict, const Testimony& testimony) {
+  Sentences sentences;
+  if (verdict.writes == Writes::rejected) {
+    sentences.emplace_back(writes_rejected);
+  }
+  add_standings(verdict, sentences);
+  if (sentences.empty()) {
+    const std::string problem = describe_worst(verdict.findings);
+    sentences.push_back(problem.empty() ? "All is well." : problem);
+  }
+  sentences.insert(sentences.begin() + 1, verdict.leader + " is the leader.");
+  add_injected_fault(verdict, sentences);
+  NameSet cut_off;
+  for (const auto& [id, standing] : verdict.members) {
+    const MemberReport* report = testimony.find(id);
+    if (report != nullptr && is_election_overdue(*report)) {
+      cut_off.insert(id);
+    }
+  }
+  if (!cut_off.empty()) {
+    sentences.push_back(fmt::format("Writes to {} fail.", list_text(cut_off)));
+  }
+  sentences.push_back(describe_tolerance(verdict, testimony));
+  return sentences;
+}
+
+bool is_ordinary_election(const Verdict& verdict, const Testimony& testimony) {
+  return verdict.writes == Writes::unavailable && verdict.leader.empty() && testimony.is_electing();
+}
+
+// Returns the sentences of the verdict, the most important first. There are at least two.
+Sentences explain_verdict(const Verdict& verdict, const Testimony& testimony) {
+  if (verdict.writes == Writes::available || verdict.writes == Writes::rejected) {
+    return explain_leadership(verdict, testimony);
+  }
+  Sentences sentences;
+  if (const Finding* lost_quorum = find_lost_quorum(verdict)) {
+    if (verdict.writes == Writes::unavailable) {
+      sentences.emplace_back(writes_unavailable);
+    }
+    sentences.push_back(lost_quorum->explanation);
+    add_standings(verdict, sentences, Standing::leaderless);
+    add_injected_fault(verdict, sentences);
+    sentences.push_back(lost_quorum->advice);
+    return sentences;
+  }
+  if (verdict.writes == Writes::unavailable) {
+    sentences.emplace_back(is_ordinary_election(verdict, testimony) ? "Writes wait for an election."
+                                                                    : writes_unavailable);
+  }
+  add_standings(verdict, sentences);
+  const MemberReport& witness = testimony.witness();
+  if (verdict.writes == Writes::unknown) {
+    if (!witness.leader.empty()) {
+      sentences.push_back(witness.leader == witness.id
+                              ? witness.id + " leads without a quorum."
+                              : fmt::format("{} follows {}.", witness.id, witness.leader));
+    }
+    sentences.emplace_back("It is unknown whether writes are available.");
+  }
+  add_injected_fault(verdict, sentences);
+  return sentences;
+}
+
+}  // namespace
+
+Verdict judge(const std::vector<MemberReport>& reports, std::int64_t now_us) {
+  Verdict verdict;
+  for (RuleMatch& match : apply_rules(reports, now_us)) {
+    verdict.findings.push_back(std::move(match.finding));
+  }
+  sort_worst_first(verdict.findings);
+  const Testimony testimony(reports, now_us);
+  if (testimony.empty()) {
+    verdict.headline = {"The state of the cluster is unknown.",
+                        "No member is reachable from here."};
+    if (!reports.empty()) {
+      const auto newest = std::ranges::max_element(reports, {}, &MemberReport::observed_us);
+      verdict.details = fmt::format("The newest report seems to be {} old.",
+                                    describe_duration(Duration(now_us - newest->observed_us)));
+    }
+    return verdict;
+  }
+  if (std::ranges::count(verdict.findings, CauseCode::cluster_id_mismatch, &Finding::cause) > 0) {
+    verdict.level = Level::bad;
+    verdict.headline = {"These members belong to different clusters.",
+                        "They do not share their keys."};
+    return verdict;
+  }
+  testimony.assess(verdict);
+  for (std::string& sentence : explain_verdict(verdict, testimony)) {
+    if (verdict.headline.size() < 2) {
+      verdict.headline.push_back(std::move(sentence));
+    } else {
+      verdict.details += (verdict.details.empty() ? "" : " ") + sentence;
+    }
+  }
+  Standing worst = Standing::serving;
+  for (const auto& [id, standing] : verdict.members) {
+    worst = std::min(worst, standing);
+  }
+  if (verdict.writes == Writes::available) {
+    const bool is_well = worst == Standing::serving && describe_worst(verdict.findings).empty();
+    verdict.level = is_well ? Level::ok : Level::warn;
+    const bool is_recovery_overdue = std::ranges::any_of(reports, [&](const MemberReport& report) {
+      return is_current(report, now_us) && report.is_recovering &&
+             report.running_us >= threshold::grace_us;
+    });
+    verdict.needs_action =
+        worst <= Standing::stalled || is_recovery_overdue ||
+        std::ranges::count(verdict.findings, Severity::critical, &Finding::severity) > 0;
+  } else if (find_lost_quorum(verdict) != nullptr ||
+             (verdict.writes != Writes::unknown && !is_ordinary_election(verdict, testimony))) {
+    verdict.level = Level::bad;
+  }
+  return verdict;
+}
+
+std::string_view name_of(Writes writes) {
+  return std::array{"available", "rejected", "unavailable", "unknown"}.at(
+      static_cast<std::size_t>(writes));
+}
+
+std::string_view name_of(Level level) {
+  return std::array{"ok", "warn", "bad"}.at(static_cast<std::size_t>(level));
+}
+
+std::string_view describe(Standing standing) {
+  constexpr std::array labels = {"down",
+                                 "unreachable",
+                                 "not in the cluster",
+                                 "delayed",
+                                 "no leader",
+                                 "not applying writes",
+                                 "not reachable from here",
+                                 "never started",
+                                 "catching up",
+                                 ""};
+  return labels.at(static_cast<std::size_t>(standing));
+}
+
+std::string describe_worst(const std::vector<Finding>& findings) {
+  if (findings.empty() || !findings.front().ongoing ||
+      findings.front().severity == Severity::info) {
+    return "";
+  }
+  const CauseCode cause = findings.front().cause;
+  if (cause == CauseCode::quota_exceeded && findings.front().severity == Severity::critical) {
+    return writes_rejected;
+  }
+  if (cause == CauseCode::leader_churn) {
+    return fmt::format("The cluster has {}.", describe_problem(cause));
+  }
+  NameSet names;
+  for (const Finding& finding : findings) {
+    if (finding.ongoing && finding.cause == cause) {
+      names.insert(finding.members.begin(), finding.members.end());
+    }
+  }
+  return fmt::format("{} {} {}.",
+                     names.empty() ? "The cluster" : list_text(names),
+                     names.size() > 1 ? "have" : "has",
+                     describe_problem(cause));
+}
+
+}  // namespace graftd::viz::diagnosis

@@ -1,0 +1,344 @@
+#include "viz/revert/plan.hpp"
+
+#include "core/json_writer.hpp"
+#include "viz/values/kubernetes.hpp"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <fnmatch.h>
+#include <set>
+#include <tuple>
+#include <utility>
+
+namespace graftd::viz::revert {
+namespace {
+
+// The limit of Step::depth, which ends a cycle of owners.
+constexpr std::size_t owner_depth_max = 30;
+
+// The past value of each step, if it is a Kubernetes object.
+using Objects = std::vector<std::optional<values::KubernetesObject>>;
+
+bool contains(std::string_view key, std::string_view part) {
+  return key.find(part) != std::string_view::npos;
+}
+
+// Returns the position after the first slash from `start` on, or 0 if there is no such slash.
+std::size_t after_slash(std::string_view key, std::size_t start) {
+  const std::size_t slash = key.find('/', start);
+  return slash == std::string_view::npos ? 0 : slash + 1;
+}
+
+// Returns "/registry/secrets/" or "/registry/example.com/widgets/" for a key of such a resource.
+std::string resource_prefix(const std::string& key) {
+  if (const std::size_t position = key.find("/secrets/"); position != std::string::npos) {
+    return key.substr(0, position) + "/secrets/";
+  }
+  const std::size_t root = after_slash(key, 1);
+  const std::size_t end = after_slash(key, root);
+  const bool is_api_group = contains(key.substr(root, end - root), ".");
+  return key.substr(0, is_api_group ? after_slash(key, end) : end);
+}
+
+// The API server fails every list of a resource while it cannot decrypt one of its values. Key
+// names can be reused, so a prefix that is still in use proves nothing, and this is a heuristic.
+class RetiredKeys {
+ public:
+  explicit RetiredKeys(const Questions& questions) : questions_(questions) {}
+
+  bool includes(const std::string& key, std::string_view value, bool is_secret) {
+    const std::string wanted(values::encryption_prefix(value));
+    if (wanted.empty() && !is_secret) {
+      return false;
+    }
+    const auto [verdict, is_new] = verdicts_.try_emplace({resource_prefix(key), wanted});
+    if (is_new) {
+      bool& is_retired = verdict->second;
+      is_retired = !wanted.empty();
+      questions_.for_each_value(resource_prefix(key), [&](std::string_view live) {
+        is_retired = values::encryption_prefix(live) != wanted;
+        return is_retired;
+      });
+    }
+    return verdict->second;
+  }
+
+ private:
+  const Questions& questions_;
+  std::map<std::pair<std::string, std::string>, bool> verdicts_;
+};
+
+bool is_terminating_namespace(const std::optional<values::KubernetesObject>& object) {
+  return object && object->is_being_deleted && object->kind == "Namespace";
+}
+
+const std::string& namespace_of(const values::KubernetesObject& object) {
+  return object.kind == "Namespace" ? object.name : object.name_space;
+}
+
+// Returns the namespace in a key such as "/registry/pods/NAMESPACE/web".
+std::string_view parent_segment(std::string_view key) {
+  key = key.substr(0, key.rfind('/'));
+  const std::size_t slash = key.rfind('/');
+  return slash == std::string_view::npos ? key : key.substr(slash + 1);
+}
+
+// Skips the objects that Kubernetes would delete again, or could not read.
+void skip_hazards(Plan& plan,
+                  const Objects& objects,
+                  const Questions& questions,
+                  std::set<std::string> doomed) {
+  for (const auto& object : objects) {
+    if (is_terminating_namespace(object)) {
+      doomed.insert(object->name);
+    }
+  }
+  RetiredKeys retired(questions);
+  for (std::size_t i = 0; i < objects.size(); ++i) {
+    Step& step = plan.steps[i];
+    const auto& object = objects[i];
+    if (!step.past || !step.skipped.empty()) {
+      continue;
+    }
+    const bool is_doomed =
+        doomed.contains(object ? namespace_of(*object) : std::string(parent_segment(step.key)));
+    if (is_doomed || (object && object->is_being_deleted)) {
+      step.skipped =
+          is_doomed ? "the namespace is or was being deleted" : "it was already being deleted";
+      plan.notes.insert(
+          "To undo a deletion, choose a moment before it began, which `history -diff` shows, and "
+          "do not pass -deleted while it is in progress.");
+      plan.is_incomplete |= is_doomed;
+    } else if (retired.includes(step.key, step.past->value, object && object->kind == "Secret")) {
+      step.skipped = object ? "it is not encrypted, unlike all present Secrets"
+                            : "no present value uses its encryption key";
+      plan.notes.insert(
+          "A value that the API server cannot decrypt breaks every list of its kind. "
+          "Use -force only if its encryption configuration still has that key.");
+      plan.is_incomplete = true;
+    }
+  }
+}
+
+bool is_written_before(const Step& a, const Step& b) {
+  return std::tie(a.stage, a.depth) < std::tie(b.stage, b.depth);
+}
+
+// Returns true if `step` had to be moved to come after `owner`.
+bool move_after(Step& step, const Step& owner) {
+  if (is_written_before(owner, step) || owner.depth == owner_depth_max) {
+    return false;
+  }
+  if (owner.stage == Stage::containers) {
+    step.stage = Stage::ordinary;
+  } else {
+    step.stage = owner.stage;
+    step.depth = owner.depth + 1;
+  }
+  return true;
+}
+
+// Kubernetes' garbage collector deletes an object whose owner is missing.
+void place_after_owners(std::vector<Step>& steps, const Objects& objects) {
+  std::map<std::string_view, const Step*> by_uid;
+  for (std::size_t i = 0; i < steps.size(); ++i) {
+    if (objects[i] && !objects[i]->uid.empty()) {
+      by_uid[objects[i]->uid] = &steps[i];
+    }
+  }
+  bool has_moved = true;
+  while (has_moved) {
+    has_moved = false;
+    for (std::size_t i = 0; i < steps.size(); ++i) {
+      if (!objects[i]) {
+        continue;
+      }
+      for (const std::string& uid : objects[i]->owner_uids) {
+        if (const auto owner = by_uid.find(uid); owner != by_uid.end()) {
+          has_moved |= move_after(steps[i], *owner->second);
+        }
+      }
+    }
+  }
+}
+
+Stage first_stage(const Step& step, const std::optional<values::KubernetesObject>& object) {
+  // Controllers create these two as soon as they see a namespace.
+  if (step.key.ends_with("/kube-root-ca.crt") ||
+      (contains(step.key, "/serviceaccounts/") && step.key.ends_with("/default"))) {
+    return Stage::containers;
+  }
+  if (values::encryption_prefix(step.past->value).empty()) {
+    return object && (object->kind == "Namespace" || object->kind == "CustomResourceDefinition")
+               ? Stage::containers
+               : Stage::ordinary;
+  }
+  const std::string resource = resource_prefix(step.key);
+  if (resource.ends_with("/namespaces/")) {
+    return Stage::containers;
+  }
+  if (resource.ends_with("/replicasets/") || resource.ends_with("/jobs/")) {
+    return Stage::encrypted_pod_owners;
+  }
+  return resource.ends_with("/pods/") ? Stage::encrypted_pods : Stage::encrypted;
+}
+
+std::string unmatched_message(const Scope& scope, const std::string& operand) {
+  if (!scope.name_space.empty()) {
+    return fmt::format("no key below \"{}\" belongs to the namespace \"{}\", then or now",
+                       operand,
+                       escape_controls(scope.name_space));
+  }
+  const char* advice = "correct it, or leave it out if an earlier revert has deleted its keys";
+  if (scope.match == Scope::Match::glob) {
+    advice = "a pattern must match a whole key";
+  } else if (contains(operand, "*")) {
+    advice = "for a pattern, add -glob";
+  }
+  return fmt::format("\"{}\" matches no key, then or now; {}", operand, advice);
+}
+
+}  // namespace
+
+std::vector<kv::KeyRange> Scope::ranges() const {
+  std::vector<kv::KeyRange> all;
+  for (const std::string& operand : operands) {
+    const std::size_t end = match == Match::glob ? operand.find_first_of("*?[\\") : operand.size();
+    all.push_back(match == Match::exact ? kv::single_key_range(operand)
+                                        : kv::prefix_range(operand.substr(0, end)));
+  }
+  std::ranges::sort(all, {}, &kv::KeyRange::from);
+  std::vector<kv::KeyRange> disjoint;
+  for (const kv::KeyRange& range : all) {
+    if (disjoint.empty() || !disjoint.back().contains(range.from)) {
+      disjoint.push_back(range);
+    }
+  }
+  return disjoint;
+}
+
+bool Scope::covers(const std::string& operand, std::string_view key) const {
+  if (!name_space.empty() && !key.ends_with("/namespaces/" + name_space) &&
+      parent_segment(key) != name_space) {
+    return false;
+  }
+  if (match == Match::prefix) {
+    return key.starts_with(operand);
+  }
+  if (match == Match::exact) {
+    return key == operand;
+  }
+  return key.find('\0') == std::string_view::npos &&
+         fnmatch(operand.c_str(), std::string(key).c_str(), 0) == 0;
+}
+
+bool Scope::covers(std::string_view key) const {
+  return std::ranges::any_of(operands, [&](const std::string& one) { return covers(one, key); });
+}
+
+std::string_view Step::action() const {
+  if (!skipped.empty()) {
+    return "skip";
+  }
+  if (!past) {
+    return "delete";
+  }
+  return mod_revision == 0 ? "restore" : "change";
+}
+
+std::string Plan::summary() const {
+  const auto count = [&](std::string_view action) {
+    return std::ranges::count(steps, action, &Step::action);
+  };
+  return fmt::format("{} to restore, {} to change, {} to delete, {} to skip",
+                     count("restore"),
+                     count("change"),
+                     count("delete"),
+                     count("skip"));
+}
+
+// A cluster-scoped resource can have the name of the namespace. Events have leases, and would only
+// fill the preview.
+bool Planner::is_in_scope(const std::string& key, std::string_view value) {
+  const auto object = scope_.name_space.empty() ? std::nullopt : values::decode_object(value);
+  if (object && (namespace_of(*object) != scope_.name_space ||
+                 (object->kind == "Event" && !scope_.with_leased))) {
+    return false;
+  }
+  std::erase_if(unmatched_,
+                [&](const std::string& operand) { return scope_.covers(operand, key); });
+  return true;
+}
+
+void Planner::add_past(const std::string& key, Stored stored) {
+  if (is_in_scope(key, stored.value)) {
+    steps_[key].past = std::move(stored);
+  }
+}
+
+// A key with a lease stands for a live client, such as the holder of a lock.
+void Planner::add_present(const std::string& key, const Stored& stored) {
+  if (!is_in_scope(key, stored.value) && !steps_.contains(key)) {
+    return;
+  }
+  Step& step = steps_[key];
+  step.mod_revision = stored.mod_revision;
+  step.skipped = stored.lease != 0 && !scope_.with_leased ? "it has a lease" : "";
+  // Deleting an object first could make its controller create it again.
+  const std::optional<values::KubernetesObject> object = values::decode_object(stored.value);
+  step.stage = object ? Stage::object_deletions : Stage::ordinary;
+  if (scope_.only_deleted ||
+      (step.past && step.past->value == stored.value && step.past->lease == stored.lease)) {
+    steps_.erase(key);
+    if (is_terminating_namespace(object)) {
+      terminating_.insert(object->name);
+    }
+  }
+}
+
+Plan Planner::finish(const Questions& questions) {
+  if (!unmatched_.empty()) {
+    throw PlanError(unmatched_message(scope_, escape_controls(unmatched_.front())));
+  }
+  Plan plan;
+  Objects objects;
+  std::map<std::uint64_t, bool> is_gone = {{0, false}};
+  const auto is_lease_gone = [&](std::uint64_t lease) {
+    if (!is_gone.contains(lease)) {
+      is_gone[lease] = questions.is_lease_gone(lease);
+    }
+    return is_gone[lease];
+  };
+  for (auto& [key, planned] : steps_) {
+    Step& step = plan.steps.emplace_back(std::move(planned));
+    step.key = key;
+    objects.push_back(step.past ? values::decode_object(step.past->value) : std::nullopt);
+    if (step.past) {
+      step.stage = first_stage(step, objects.back());
+    }
+    const std::uint64_t lease = step.past ? step.past->lease : 0;
+    if (step.skipped.empty() && lease != 0 && !scope_.with_leased) {
+      step.skipped = "it had a lease";
+    }
+    if (!step.skipped.empty()) {
+      plan.notes.insert(
+          "-leased also reverts keys with a lease, which can give a lock two holders.");
+    } else if (is_lease_gone(lease)) {
+      step.skipped = "its lease is gone";
+    } else if (objects.back() && !objects.back()->owner_uids.empty() && step.mod_revision == 0) {
+      plan.notes.insert(
+          "Kubernetes deletes an object whose owner is missing, and controllers may "
+          "create surplus Pods meanwhile. If you can, stop kube-controller-manager first.");
+    }
+  }
+  steps_.clear();
+  if (!scope_.is_forced) {
+    skip_hazards(plan, objects, questions, terminating_);
+  }
+  place_after_owners(plan.steps, objects);
+  std::ranges::stable_sort(plan.steps, is_written_before);
+  return plan;
+}
+
+}  // namespace graftd::viz::revert
