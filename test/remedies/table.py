@@ -204,7 +204,7 @@ NOT_REMEDIES = {
     "The advice needs the binary of an earlier commit, with which the suite `upgrade` follows it.": [
         "store/data_directory.cpp: from before commit 75998533"],
     "A test tool speaks of its own faults and keys.": [
-        "cmd/chaos/", "viz/sim/", "cmd/client/bench.cpp", "net/rest/chaos.cpp"],
+        "cmd/chaos/", "cmd/client/bench.cpp", "net/rest/chaos.cpp"],
     "The caller is asked to make its own request smaller.": [
         "core/replica/requests/admission_control.cpp: delete some of them",
         "core/replica/base/errors.cpp: fewer overlapping ranges"],
