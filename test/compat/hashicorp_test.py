@@ -76,7 +76,7 @@ class Hashicorp(unittest.TestCase):
             expected.append((name, record["@level"], record["@message"], fields))
 
         def shown():
-            return [(event["node"], event["d"]["level"], event["d"]["msg"], event["d"].get("kv", {}))
+            return [(event["node"], event["lvl"], event["d"]["msg"], event["d"].get("kv", {}))
                     for event in vizor.get_json("/api/events?n=1000") if "msg" in event["d"]]
         wait_until("all lines", lambda: len(shown()) >= len(expected))
         self.assertCountEqual(shown(), expected)
