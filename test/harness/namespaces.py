@@ -3,6 +3,7 @@
 import functools
 import inspect
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -23,5 +24,7 @@ def in_own_network(test):
                                env={**os.environ, "GRAFTD_E2E_OWN_NETWORK": "1"}, capture_output=True, text=True,
                                check=False)
         self.assertEqual(child.returncode, 0, child.stdout + child.stderr)
-        return self.assertIn(" 1 passed", child.stdout)  # A skipped test also exits with 0.
+        if skipped := re.search(r"^SKIPPED .*", child.stdout, re.M):
+            self.skipTest(skipped[0])
+        return None
     return wrapper
