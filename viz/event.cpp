@@ -135,7 +135,17 @@ Body parse_stop(const Details& details) {
               .error = get_text(details, "error", text_bytes_max)};
 }
 
-Body parse_log(const Details& details) { return LogMessage{get_name(details, "code")}; }
+// Release 75998533 sends no code, so the messages of that release stand for theirs.
+Body parse_log(const Details& details) {
+  const std::string_view message = get_string(details, "msg");
+  if (details.contains("code")) {
+    return LogMessage{get_name(details, "code")};
+  }
+  if (message == "found damaged data" || message == "state differs from the majority") {
+    return LogMessage{"damaged"};
+  }
+  return LogMessage{message == "repaired this member" ? "repaired" : ""};
+}
 
 Body parse_stall(const Details& details) { return Stall{get_duration_us(details, "us")}; }
 

@@ -628,14 +628,15 @@ void Replica::Impl::warn_clock_skew(StepContext& ctx, const raft::Message& messa
   }
   warned = message.id.incarnation;
   const std::int64_t ahead_us = message.hlc.us - ctx.now.wall.time_since_epoch().count();
-  on_external_event(ctx,
-                    event::LogLine{.level = "error",
-                                   .module = "raft",
-                                   .message = "peer clock is ahead; events may be misordered",
-                                   .fields = {{"peer", message.from.text},
-                                              {"ahead", std::to_string(ahead_us / 1'000'000) + "s"},
-                                              {"hint", "synchronize both clocks with NTP"}},
-                                   .code = event::log_codes::clock_ahead});
+  on_external_event(
+      ctx,
+      event::LogLine{.level = "error",
+                     .module = "raft",
+                     .message = "peer clock is ahead; events may be misordered",
+                     .fields = {{"peer", message.from.text},
+                                {"ahead", format_duration(round_duration(Duration(ahead_us)))},
+                                {"hint", "synchronize both clocks with NTP"}},
+                     .code = event::log_codes::clock_ahead});
 }
 
 // ---- Damage ----

@@ -177,7 +177,9 @@ std::size_t export_snapshot(Archive& archive,
       writer.write_key(all.keys[index], {kv::Value(value), version.revision, version.metadata});
       write(writer.take_output());
     });
-    writer.end_pass();
+    if (!writer.end_pass()) {
+      throw ArchiveError("the archive changed during the export; try again");
+    }
   }
   write(writer.take_output());
   return all.keys.size();

@@ -1273,12 +1273,22 @@ class RuleEvaluation {
     return true;
   }
 
+  // Releases write the same duration differently, for example as "2s500ms" and "2.5s".
+  static std::string normalize_setting(const std::string& value) {
+    const auto parsed = parse_duration(value);
+    const auto* duration = std::get_if<std::chrono::nanoseconds>(&parsed);
+    if (duration == nullptr) {
+      return value;
+    }
+    return format_duration(std::chrono::duration_cast<Duration>(*duration));
+  }
+
   void check_settings() {
     std::map<std::string, MembersByValue> settings;
     for (const auto& [id, report] : current_) {
       std::istringstream text(report->settings);
       for (std::string name, value; std::getline(text >> std::ws, name, '=') >> value;) {
-        settings[name][value].insert(id);
+        settings[name][normalize_setting(value)].insert(id);
       }
     }
     for (const auto& [name, values] : settings) {

@@ -31,7 +31,7 @@
 #include <string>
 #include <vector>
 
-// The private state of Server, shared by server.cpp, routes.cpp, login.cpp and explain.cpp.
+// The private state of Server, shared by server.cpp, routes.cpp and login.cpp.
 
 namespace graftd::viz::server {
 
@@ -102,7 +102,7 @@ struct Server::Impl : std::enable_shared_from_this<Impl> {
   // for example because their token was revoked or their session expired.
   void disconnect_revoked_clients();
 
-  // ---- HTTP handlers (routes.cpp; handle_explain() is in explain.cpp) ----
+  // ---- HTTP handlers (routes.cpp) ----
   //
   // Authorizes `request` and dispatches it to its route's handler. Responds with 405 if the route
   // does not support the method.

@@ -11,7 +11,7 @@
 
 namespace graftd::viz::timeline {
 
-// An interval in which a member emitted no events or log lines. Times are in microseconds since the
+// An interval in which a member emitted no events. Times are in microseconds since the
 // Unix epoch.
 struct Silence {
   std::int64_t from_us = 0;       // The last activity before the silence.
@@ -19,7 +19,7 @@ struct Silence {
   std::int64_t threshold_us = 0;  // Gaps up to this length were normal for the member at that time.
 };
 
-// Tracks when each member emitted any event or log line, and remembers unusually long gaps. A
+// Tracks when each member emitted any event, and remembers unusually long gaps. A
 // running node emits events and a paused or dead one does not, so the gaps help to find the cause
 // of an incident. Observations may arrive late; a late one splits the silence that it falls into.
 class ActivityTracker {

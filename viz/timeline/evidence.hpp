@@ -62,8 +62,8 @@ const Observation* find_fault(const CauseInput& input, Predicate matches) {
 }
 
 // Returns the Exited observation of `member` at the very start of the incident `raw` if that exit
-// was not logged but inferred from a later restart; otherwise returns null. The true start of such
-// an outage is unknown. An empty `member` matches any member.
+// was not logged but inferred from its appearance in another cluster; otherwise returns null. The
+// true start of such an outage is unknown. An empty `member` matches any member.
 const Observation* find_unlogged_exit(const RawIncident& raw, std::string_view member = {});
 // Returns the Observation::evidence of one report from each peer that lost its connection to
 // `input.member` by `input.until_us`, other than by a timeout. Such losses suggest that the

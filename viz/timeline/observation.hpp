@@ -50,8 +50,8 @@ struct Exited {
   enum class Reason : std::uint8_t { requested, failed, unlogged };
   Reason reason = Reason::failed;
   std::string error;  // The error message that the process logged; may be empty.
-                      // The requested action. To reload a damaged state, a member restarts within
-                      // its process.
+
+  // The requested action. To reload a damaged state, a member restarts within its process.
   enum class Request : std::uint8_t { stop, reload };
   Request request = Request::stop;
 };

@@ -119,8 +119,9 @@ const ObservationRecord* find_recovery(const IncidentAnalysis& analysis, const s
 // Returns the index of the member `name` in cluster.members(), or the size of that vector if the
 // member is unknown.
 std::size_t slot_of(const Cluster& cluster, const std::string& name);
-// Returns true if the incident begins with a process exit that was not logged but inferred from a
-// later restart. The outage then really started at an unknown earlier time.
+// Returns true if the incident begins with a process exit that was not logged but inferred from the
+// member's appearance in another cluster. The outage then really started at an unknown earlier
+// time.
 bool is_start_unobserved(const IncidentAnalysis& analysis);
 // Returns true if the input includes the events of `analysis.subject`, the member that the
 // incident is about.

@@ -200,7 +200,7 @@ Text render_cause(const IncidentAnalysis& analysis) {
                  : format_text("{}.", {with_evidence(capitalize(cause.detail), cause.evidence)});
     case CauseCode::quorum_lost:
       if (is_start_unobserved(analysis)) {
-        return format_text("The start of the outage is unknown: their logs end {}.",
+        return format_text("The start of the outage is unknown: their events end {}.",
                            {with_evidence("without a shutdown message", cause.evidence)});
       }
       return format_text("{} {} {}, and every write needs a quorum.",

@@ -2,6 +2,7 @@
 
 #include "cmd/cli/logging/log.hpp"
 #include "cmd/node/monitoring/request_log.hpp"
+#include "core/duration.hpp"
 #include "core/ensure.hpp"
 #include "net/encoding/json_size.hpp"
 #include "net/encoding/url_userinfo.hpp"
@@ -43,12 +44,6 @@ void log_selected_port(const char* listener, const net::ListenAddress& listen, s
   }
 }
 
-// Members compare their settings as text, so this notation must be the same in every release.
-std::string format_milliseconds(Duration duration) {
-  return fmt::format("{}ms",
-                     std::chrono::duration_cast<std::chrono::milliseconds>(duration).count());
-}
-
 std::string_view name_of(event::TraceLevel trace) {
   switch (trace) {
     case event::TraceLevel::off:
@@ -77,8 +72,8 @@ rest::NodeInfo make_node_info(const Options& options) {
                      {"pending_bytes_max", replica.pending_bytes_max},
                      {"uncommitted_bytes_max", replica.uncommitted_bytes_max},
                      {"sessions_max", replica.sessions_max}},
-          .settings = {{"election-timeout", format_milliseconds(replica.election_timeout)},
-                       {"heartbeat", format_milliseconds(replica.heartbeat_interval)},
+          .settings = {{"election-timeout", format_duration(replica.election_timeout)},
+                       {"heartbeat", format_duration(replica.heartbeat_interval)},
                        {"trace", std::string(name_of(replica.trace))},
                        {"chaos", options.chaos ? "on" : "off"},
                        {"vizor", net::strip_userinfo(options.vizor_url)}},

@@ -17,7 +17,7 @@ const INCIDENTS_MAX = 20;
 const RANGES_MINUTES = [1, 5, 15];
 const SPAN_MIN_S = 10;
 const NO_METRICS = "There are no metrics for this period. Running graftd nodes report them once " +
-  "per second; text logs do not contain them.";
+  "per second.";
 
 /**
  * The field, title and unit of each chart. A chart is hidden if no member reports its field.
