@@ -192,6 +192,15 @@ TEST_CASE_FIXTURE(ThreeReports, "lag, churn and skew are found, also with a cloc
   CHECK(causes_of(monitor.live_findings(a.time_us)) == causes());
 }
 
+TEST_CASE_FIXTURE(ThreeReports, "two notations of one duration are the same setting") {
+  a.settings = "election-timeout=2s500ms";
+  b.settings = "election-timeout=2.5s";
+  c.settings = b.settings;
+  CHECK(causes().empty());
+  c.settings = "election-timeout=2s";
+  CHECK(causes() == "settings-skew c");
+}
+
 TEST_CASE_FIXTURE(ThreeReports, "a finding that has ended keeps its worst metrics and episodes") {
   for (const int seconds : {4, 3}) {
     a.fsync_pending_us = seconds * one_second;
