@@ -216,6 +216,6 @@ NOT_REMEDIES = {
         "cmd/restore: an export needs room", "cmd/restore: graftd restore: warning:",
         "core/formation: on a partial restore", "core/kv: remove member", "core/kv: since a restore",
         "core/replica: a put or a delete", "net/service: does not move", "store/etcd: cannot replace",
-        "store/log: delete it)", "store/state: check after the restore",
+        "store/log: delete it)", "store/state: check after the restore", "store/archive: changed during the export",
         "cmd/restore: graftd export: ", "store/archive: an archiver began", "store/archive: to rule out a restore"],
 }
