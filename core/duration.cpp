@@ -177,6 +177,9 @@ std::string describe_duration(Duration duration) {
   if (duration < 1ms) {
     return std::to_string(duration.count()) + " us";
   }
+  if (duration < 10ms) {
+    return exact_count(nearest_count(duration, 100us) * 100us, 1ms) + " ms";
+  }
   if (const std::int64_t milliseconds = nearest_count(duration, 1ms); milliseconds < 1000) {
     return std::to_string(milliseconds) + " ms";
   }

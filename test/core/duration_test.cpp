@@ -29,6 +29,7 @@ TEST_CASE("a measured duration keeps three digits") {
 TEST_CASE("a described duration is rounded, also across the border between two units") {
   CHECK(describe_duration(-1s) == "0 ms");
   CHECK(describe_duration(420us) == "420 us");
+  CHECK(describe_duration(1234us) == "1.2 ms");
   CHECK(describe_duration(35'500us) == "36 ms");
   CHECK(describe_duration(999'500us) == "1.0 s");
   CHECK(describe_duration(9070ms) == "9.1 s");

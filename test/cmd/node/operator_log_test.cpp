@@ -145,7 +145,7 @@ TEST_CASE("a missing leader is logged once a minute, with the unreachable member
   node.advance(10s, 1010);
   const std::string output = node.drain_output();
   CHECK(output.find("lost connection to peer peer=node1 error=reset\n") != std::string::npos);
-  CHECK(output.find("no leader; writes are unavailable on this node duration=4.0s quorum=2/3 "
+  CHECK(output.find("no leader; writes are unavailable on this node duration=4s quorum=2/3 "
                     "unreachable=node1,node2\n") != std::string::npos);
   node.advance(10min, 5000);
   CHECK(node.lines.size() == 10);
@@ -223,7 +223,7 @@ TEST_CASE("a lost peer is logged after a second, and its return with the downtim
   node.advance(30s);
   CHECK(node.drain_output() == "lost connection to peer peer=node1 error=reset\n");
   node.operator_log.on_link_change({"node1"}, peers::LinkState::up, "", node.now());
-  CHECK(node.drain_output() == "peer is reachable again peer=node1 after=30.0s\n");
+  CHECK(node.drain_output() == "peer is reachable again peer=node1 after=30s\n");
 }
 
 TEST_CASE("a second loss of a peer is logged at once, and a third in a minute is suppressed") {
@@ -239,17 +239,17 @@ TEST_CASE("a second loss of a peer is logged at once, and a third in a minute is
   };
   CHECK(disconnect_for(3s) ==
         "lost connection to peer peer=node1 error=reset\npeer is reachable again peer=node1 "
-        "after=3.0s\n");
+        "after=3s\n");
   CHECK(disconnect_for(4s) ==
         "lost connection to peer peer=node1 error=reset flapping=true\npeer is reachable again "
-        "peer=node1 after=4.0s flapping=true\n");
+        "peer=node1 after=4s flapping=true\n");
   CHECK(disconnect_for(3s).empty());
   node.advance(60s);
   CHECK(node.drain_output() ==
-        "peer is reachable again peer=node1 after=3.0s flapping=true delayed=52s suppressed=1\n");
+        "peer is reachable again peer=node1 after=3s flapping=true delayed=52s suppressed=1\n");
   CHECK(disconnect_for(3s) ==
         "lost connection to peer peer=node1 error=reset\npeer is reachable again peer=node1 "
-        "after=3.0s\n");
+        "after=3s\n");
 }
 
 TEST_CASE("a leader logs a connected peer that stops responding, and its recovery") {
@@ -325,7 +325,7 @@ TEST_CASE("slow disk writes are logged once a minute, with their count and maxim
         std::string::npos);
   node.writing_since = node.now();
   node.advance(5s);
-  CHECK(node.drain_output().find("disk write is stalled duration=1.0s") != std::string::npos);
+  CHECK(node.drain_output().find("disk write is stalled duration=1s") != std::string::npos);
 }
 
 TEST_CASE("an unreachable vizor is logged once, and so is its recovery") {
@@ -389,5 +389,5 @@ TEST_CASE("the outage of a peer includes its silence before the connection faile
   node.advance(3s);
   node.operator_log.on_link_change({"node2"}, peers::LinkState::up, "", node.now());
   node.operator_log.flush();
-  CHECK(node.drain_output().find("reachable again peer=node2 after=8.0s") != std::string::npos);
+  CHECK(node.drain_output().find("reachable again peer=node2 after=8s") != std::string::npos);
 }

@@ -43,7 +43,7 @@ class Troubles(TroubleCase):
         self.expect("slow-requests", self.follower, "stage disk")
         self.assertRegex(self.follower.stderr(),
                          r'slow request method="PUT /v1/kv/app/slow" key=app/slow client=127.0.0.1 agent=culprit/1.0 '
-                         r"status=200 request_bytes=\d+ response_bytes=0 took=\S+ queue=\S+ disk=\d{3}\.\dms quorum=")
+                         r"status=200 request_bytes=\d+ response_bytes=0 took=\S+ queue=\S+ disk=\d{3}ms quorum=")
         self.assertNotIn("secret-value", self.follower.stderr())
         self.assertRegex(self.cluster.client("top").stdout.decode(), f"{self.follower.id} .* disk .*app/slow")
 

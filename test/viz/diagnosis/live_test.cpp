@@ -97,6 +97,7 @@ TEST_CASE_FIXTURE(ThreeReports, "a report survives encoding, and invalid fields 
   a.warnings = {{"m", 1, "f"}};
   a.unstarted = {{"d", "http://d:1", true, 5}};
   a.peers[0] = {.id = "b", .lag = 0, .rejected = true, .error = "\"no\"\n"};
+  a.peers[0].error_code = DialError::refused;
   CHECK((health::parse_report(boost::json::parse(health::encode_report(a)).as_object()) == a));
   CHECK_FALSE(health::report_in_event(R"({"type":"node.stat","node":"a","d":{"running_us":1}})"));
   monitor.add_recorded(R"({"term":1,"type":"node.stat","node":"a","d":{"id":"a","time_us":1,)"

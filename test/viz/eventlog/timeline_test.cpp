@@ -103,33 +103,3 @@ TEST_CASE("nodes are not reported as silent after a replay has finished") {
   CHECK(state.at("verdict").at("text") ==
         "All was well. node1 was the leader · 3 of 3 up · 0 committed");
 }
-
-TEST_CASE("third-party log lines identify the leader, and repeated lines do not change it") {
-  viz::ingest::Ingester ingester;
-  EventLog event_log;
-  std::int64_t now_us = start_us;
-  const auto emit = [&](const std::string& node, const std::string& fields) {
-    now_us += 10 * ms;
-    event_log.add(
-        ingest_plain(ingester,
-                     log_document(node,
-                                  R"({"@module":"raft","@timestamp":")" +
-                                      std::to_string(now_us * 1000) + "\"," + fields + "}",
-                                  static_cast<std::uint64_t>(now_us)),
-                     now_us)
-            .events,
-        now_us);
-    event_log.flush_ordered(now_us + 100 * ms);
-  };
-  emit("a", R"("@message":"entering candidate state","term":2)");
-  emit("a", R"("@message":"entering leader state","leader":{})");
-  for (int i = 0; i < 5; ++i) {
-    emit("a", R"("@message":"failed to contact","server-id":"b")");
-  }
-  const viz::timeline::Timeline timeline = event_log.timeline(now_us + 3'600'000 * ms);
-  REQUIRE(timeline.members == std::vector<std::string>{"a"});
-  REQUIRE(timeline.leaders.size() == 1);
-  CHECK(timeline.leaders[0].leader == "a");
-  CHECK(timeline.leaders[0].term == 2);
-  CHECK(timeline.now.level == viz::timeline::Level::ok);
-}

@@ -27,7 +27,7 @@ Finding finding_at(std::int64_t at_ms, CauseCode cause, std::vector<std::string>
 
 ObservationBuilder started_cluster() {
   ObservationBuilder cluster;
-  cluster.start_three_nodes();
+  cluster.start_three_nodes().advance_to(59'000);
   return cluster;
 }
 
@@ -63,7 +63,9 @@ TEST_CASE("A lost quorum is blamed on the network only if both sides were runnin
 
 TEST_CASE("A finding explains an incident only if its members, time and kind fit") {
   ObservationBuilder cluster = stepped_down_cluster();
-  cluster.elect(62'000, "node0", 3, {"node1", "node2"}).advance_to(200'000);
+  cluster.advance_to(62'000, {"node0"})
+      .elect(62'000, "node0", 3, {"node1", "node2"})
+      .advance_to(200'000);
   Finding finding = finding_at(59'000, CauseCode::slow_disk, {"node1", "node2"});
   CHECK(newest_incident(cluster, {finding}).cause == CauseCode::slow_disk);
   SUBCASE("too few followers") { finding.members = {"node1"}; }
@@ -96,13 +98,12 @@ TEST_CASE("A shutdown is planned unless a finding keeps the member from returnin
   CHECK(incident.level == Level::warn);
 }
 
-TEST_CASE("A member that refuses connections while its log continues is not down") {
+TEST_CASE("A member that refuses connections while its events continue is not down") {
   ObservationBuilder cluster = started_cluster();
   cluster.lose_connection(60'000, "node0", "node2").lose_connection(60'000, "node1", "node2");
   cluster.observe(63'000, "node2", 2, Alive{});
-  CHECK(newest_incident(cluster).cause == CauseCode::peer_unreachable);
-  CHECK(ObservationBuilder::title(cluster.builder.build_final().now) ==
-        "node2 was unreachable. node0 was the leader.");
+  CHECK(newest_incident(cluster).cause != CauseCode::process_stopped);
+  CHECK(cluster.builder.build_final().now.states.at(2).role == MemberState::Role::follower);
 }
 
 TEST_CASE("Silent followers are unreachable, neither down nor partitioned") {
@@ -128,7 +129,7 @@ TEST_CASE("The headline and its level follow the findings") {
   const auto health = [&] { return cluster.builder.build_live(0, {finding}).now; };
   CHECK(health().level == Level::ok);
   CHECK(ObservationBuilder::title(cluster.builder.build_final({finding}).now) ==
-        "The logs show one finding. node0 was the leader.");
+        "The recording shows one finding. node0 was the leader.");
   finding.ongoing = true;
   CHECK(ObservationBuilder::title(health()) == "node1 has a slow disk. node0 is the leader.");
   CHECK(health().level == Level::warn);

@@ -189,7 +189,7 @@ TEST_CASE("A removed member that has no leader does not affect the incident") {
   cluster.observe(10'500, "node0", 2, Started{.had_data = true, .voters = {}});
   cluster.campaign(10'600, "node2", 3).elect(10'602, "node2", 3, {"node0"});
   CHECK(leader_incident_title(cluster) ==
-        "One of two nodes was down. Writes were unavailable for 600 ms.");
+        "One of two nodes was down. Writes were unavailable for 602 ms.");
 }
 
 }  // namespace graftd::viz::timeline

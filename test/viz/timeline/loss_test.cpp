@@ -272,7 +272,7 @@ TEST_CASE("A removed member that wins an election is reported as removed when it
       .campaign(9'900, "node1", 4)
       .elect(9'902, "node1", 4, {"node2"});
   CHECK(to_text(cluster.builder.build_final().incidents.front().title) ==
-        "node0 was removed on request. node1 took over after 300 ms.");
+        "node0 was removed on request. node1 took over after 302 ms.");
 }
 
 TEST_CASE("Contact with a leader ends a follower's earlier period without one") {

@@ -23,7 +23,8 @@ TEST_CASE("The start of a follower's pause is known to within one second") {
   cluster.observe(12'700, "node2", 2, Alive{}).observe(12'701, "node2", 2, Following{"node0"});
   cluster.advance_to(20'000);
   CHECK(cluster.last_incident_text().find(
-            "node2 was paused for 2.7 to 3.7 s. node0 remained the leader.") != std::string::npos);
+            "node2 was paused for 2.7 s to 3.7 s. node0 remained the leader.") !=
+        std::string::npos);
 }
 
 TEST_CASE("A log truncation belongs to only one incident") {
