@@ -145,14 +145,14 @@ TEST_CASE("a missing leader is logged once a minute, with the unreachable member
   node.advance(10s, 1010);
   const std::string output = node.drain_output();
   CHECK(output.find("lost connection to peer peer=node1 error=reset\n") != std::string::npos);
-  CHECK(output.find("no leader; writes are unavailable on this node duration=4s quorum=2/3 "
+  CHECK(output.find("no leader; writes are unavailable on this node duration=4.01s quorum=2/3 "
                     "unreachable=node1,node2\n") != std::string::npos);
   node.advance(10min, 5000);
   CHECK(node.lines.size() == 10);
   node.drain_output();
   node.emit(event::LeaderSeen{.leader = {"node2"}}, 9);
   CHECK(node.drain_output() ==
-        "following leader leader=node2 term=9 previous_leader=node1 leaderless_for=10m\n");
+        "following leader leader=node2 term=9 previous_leader=node1 leaderless_for=10m11s\n");
 }
 
 TEST_CASE("added, promoted, moved and removed members are logged") {

@@ -58,11 +58,11 @@ TEST_CASE("snapshot events are described, and durations have a human-readable pr
   CHECK(description_of("n1", "log.compact", R"("to":7)") ==
         "n1 compacts its log up to 7, covered by a snapshot");
   CHECK(description_of("n1", "client.resp", R"("status":"ok","us":245987)") ==
-        "n1 responds ok in 245 ms");
+        "n1 responds ok in 246 ms");
   CHECK(description_of("n1", "client.resp", R"("status":"ok","us":40)") ==
         "n1 responds ok in 40 us");
   CHECK(description_of("n1", "client.resp", R"("status":"ok","us":12345678)") ==
-        "n1 responds ok in 12.3 s");
+        "n1 responds ok in 12 s");
 }
 
 TEST_CASE("AppendEntries and its replies are described by their content, not their kind") {

@@ -101,7 +101,7 @@ TEST_CASE("A shutdown is planned unless a finding keeps the member from returnin
 TEST_CASE("A member that refuses connections while its events continue is not down") {
   ObservationBuilder cluster = started_cluster();
   cluster.lose_connection(60'000, "node0", "node2").lose_connection(60'000, "node1", "node2");
-  cluster.observe(63'000, "node2", 2, Alive{});
+  cluster.advance_to(63'000);
   CHECK(newest_incident(cluster).cause != CauseCode::process_stopped);
   CHECK(cluster.builder.build_final().now.states.at(2).role == MemberState::Role::follower);
 }

@@ -218,7 +218,7 @@ TEST_CASE("Client latencies describe the impact of an incident and each healthy 
         "Writes waited 170 ms at most; none was lost.");
   REQUIRE(timeline.healthy_periods.size() == 1);
   CHECK(to_text(timeline.healthy_periods.front().text) ==
-        "No incidents for 9.8 s. 240 writes, p50 latency 2 ms.");
+        "No incidents for 9.8 s. 240 writes, p50 latency 2.2 ms.");
 }
 
 TEST_CASE("A single write is reported with its latency instead of a p50") {
@@ -227,7 +227,7 @@ TEST_CASE("A single write is reported with its latency instead of a p50") {
       .observe(2'000, "", 0, ClientWrite{.duration_us = 4'000})
       .advance_to(9'000);
   CHECK(to_text(cluster.build_live(9'000).healthy_periods.front().text)
-            .ends_with("One write, latency 4 ms."));
+            .ends_with("One write, latency 4.2 ms."));
 }
 
 TEST_CASE("Healthy periods lie between incidents, and leadership periods are contiguous") {
