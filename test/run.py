@@ -156,7 +156,7 @@ def e2e_jobs(_build):
 
 def ui_jobs(_build):
     """The tests check frame times and the health of real clusters, which other jobs would disturb."""
-    return [Job("ui", ["test/ui/run.sh"]),  # It also installs the tools of the next job.
+    return [Job("ui", ["test/ui/run.sh"]),  # This script also installs the tools of the next job.
             pytest_job("ui_clusters", "test/ui")]
 
 
@@ -425,7 +425,12 @@ def run_job(job):
         result.skip_reasons += re.findall(r"^SKIPPED: .*$", output, re.M)  # single blocks of a document
     else:
         result.skip_reasons = re.findall(r"^.*(?:SKIPPED|^skipped: |^﹣|^NOT RUN).*$", output, re.M)
-    status = "FAILED" if result.failed else "ok" if result.passed else "skipped"
+    if result.failed:
+        status = "FAILED"
+    elif result.passed:
+        status = "ok"
+    else:
+        status = "skipped"
     # One write, because several jobs may finish at once.
     sys.stdout.write(f"{status:8}{job.name} ({seconds:.1f} s, {summary([result])})\n")
     sys.stdout.flush()

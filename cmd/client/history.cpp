@@ -33,7 +33,7 @@ cli::CallResult read_path(Context& context, const std::string& path, const std::
                               cli::RequestKind::read);
 }
 
-// What to ask for in one request for changes.
+// The parameters of one request for changes.
 struct HistoryPage {
   std::uint64_t limit = short_page;
   bool has_values = true;
@@ -56,18 +56,18 @@ cli::CallResult fetch_changes(Context& context,
   return read_path(context, "/v1/history", query + position);
 }
 
-// What differs between the history of a cluster and that of an archive.
+// The operations that differ between the history of a cluster and that of an archive.
 class HistorySource {
  public:
   virtual ~HistorySource() = default;
 
-  // Returns what to ask for after `printed` changes, regardless of -limit.
+  // Returns the request that follows `printed` changes, regardless of -limit.
   virtual HistoryPage next_page(std::uint64_t printed) const = 0;
   // Returns true if `change` precedes -since.
   virtual bool is_too_old(const json::object& change) const = 0;
   // Looks up the value that `change` has replaced. Returns nullopt if it is no longer known.
   virtual std::optional<std::string> fetch_previous(const json::object& change) const = 0;
-  // Tells the user if the source lacks a part of the requested period.
+  // Prints a note if the source lacks a part of the requested period.
   virtual void print_coverage(bool has_reached_limit) const = 0;
   // Returns the end of the message that no change was found.
   virtual std::string_view advice_if_empty() const = 0;
@@ -328,7 +328,7 @@ class History {
   Context& context_;
   const Options& options_;
   const HistorySource& source_;
-  HistoryPage request_;      // That of the page that is being printed.
+  HistoryPage request_;      // The request whose changes are being printed.
   std::uint64_t count_ = 0;  // The changes that have been printed.
 };
 

@@ -61,7 +61,7 @@ class Archive(Process):
     def files(self):
         """Returns the published files, oldest first."""
         found = []
-        for directory, _, names in os.walk(self.path):  # It ignores a directory that retention has just removed.
+        for directory, _, names in os.walk(self.path):  # os.walk ignores a directory that was just removed.
             for match in filter(None, (re.fullmatch(r"(\d+)-\S+-(\d+)-(\d+)\.(db|segment)", name) for name in names)):
                 found.append(File(pathlib.Path(directory, match[0]), *map(int, match.groups()[:3]), match[4] == "db"))
         return sorted(found)

@@ -57,7 +57,7 @@ class Http2Session:
         self.goaway = ""
 
     @staticmethod
-    def greeting(window):
+    def client_preface(window):
         """Returns the first bytes of a connection. `window` is how many bytes the server may send on each stream."""
         settings = struct.pack(">HIHI", HEADER_TABLE_SIZE, 0, INITIAL_WINDOW_SIZE, window)
         return PREFACE + frame(SETTINGS, 0, 0, settings) + window_update(0, LARGE_WINDOW)
@@ -139,7 +139,7 @@ class GrpcConnection(Http2Session):
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         if tls:
             self.socket = tls.wrap_socket(self.socket, server_hostname="127.0.0.1")
-        self.output += self.greeting(LARGE_WINDOW)
+        self.output += self.client_preface(LARGE_WINDOW)
         while not self.settings:
             self.exchange()
         self.output += frame(SETTINGS, ACK, 0)
@@ -209,7 +209,7 @@ class Http2Connection(Http2Session, Connection):
 
     async def start(self, window=LARGE_WINDOW, acknowledge=True):
         """Exchanges settings. `window` is how many bytes the server may send on each stream."""
-        await self.send(self.greeting(window))
+        await self.send(self.client_preface(window))
         while not self.settings:
             await self.receive()
         if acknowledge:

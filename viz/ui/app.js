@@ -136,7 +136,8 @@ function defaultView() {
 
 /** Announces a changed headline to screen readers, at most once per ANNOUNCE_EVERY_MS. */
 function announce() {
-  const text = (timeline.summary?.title ?? []).map(plainText).join(" ");
+  const summary = hasOnlyLogLines() ? LOG_LINES_SUMMARY : timeline.summary;
+  const text = (summary?.title ?? []).map(plainText).join(" ");
   if (text === announced || Date.now() - announcedAt < ANNOUNCE_EVERY_MS) return;
   [announced, announcedAt] = [text, Date.now()];
   setText(byId("announcer"), text);

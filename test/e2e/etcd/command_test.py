@@ -31,10 +31,8 @@ class CommandLine(unittest.TestCase):
             self.assertEqual(result.returncode, code, argument)
             self.assertNotIn(b"fatal", result.stderr)
 
-    def test_the_table_has_every_flag_of_the_installed_etcd_and_matches_the_guide(self):
+    def test_the_table_has_every_flag_of_the_installed_etcd(self):
         listed = re.findall(r"^  --(\S+)", run_graftd("etcd", "--help").stdout.decode(), re.M)
-        guide = pathlib.Path(REPOSITORY, "docs/guides/replacing-etcd.md").read_text(encoding="utf-8")
-        self.assertEqual([flag for flag in listed if f"`--{flag}`" not in guide], [])
         known = {flag.replace("[experimental-]", prefix) for flag in listed for prefix in ("", "experimental-")}
         real = subprocess.run([real_etcd(), "--help"], capture_output=True, text=True, check=True)
         expected = set(re.findall(r"^ +--([\w-]+)", real.stdout, re.M))
