@@ -243,11 +243,13 @@ def findings(root, pages, program):
     commands = all_commands(program)
     if ("node",) not in commands:
         return [Finding(f"{program}:1: the help does not list the subcommand \"node\"")]
+    # The changelog names what no longer exists, and the flag reference comes from the program.
+    guides = [page for page in pages if page.path not in ("CHANGELOG.md", FLAG_REFERENCE)]
     invariant_pages = [page for page in pages if page.path == INVARIANTS and ("vizor", "check") in commands]
     return [*(finding for page in invariant_pages for finding in check_invariants(page, program)),
             *(finding for page in pages if page.path == LIMITS
               for finding in check_limits(root, page, commands)),
-            *(finding for page in pages for finding in check_flags_exist(page, commands, program)),
-            *(finding for page in pages for finding in check_scripts(root, page)),
+            *(finding for page in guides for finding in check_flags_exist(page, commands, program)),
+            *(finding for page in guides for finding in check_scripts(root, page)),
             *(finding for page in pages if page.path == FLAG_REFERENCE
               for finding in check_reference(root, page, program))]

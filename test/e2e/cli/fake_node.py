@@ -91,6 +91,6 @@ def fake_node(cluster, **fields):
     """Returns a Server that reports a healthy member of `cluster`, overridden by `fields`."""
     status = {"id": "n", "cluster": cluster, "member": True, "leader": "n", "caught_up": True,
               "disk_space": "enough", **fields}
-    status["health"] = {"id": status["id"], "cluster": cluster, "leader": status["leader"], "time_us": 1,
+    status["health"] = {"id": status["id"], "cluster": cluster, "follows": status["leader"], "time_us": 1,
                         "peers": [{"id": "m", "learner": True}]}
     return Server(200, json.dumps(status).encode())
