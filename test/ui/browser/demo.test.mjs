@@ -153,7 +153,7 @@ test("a delay is called a delay, and the diagram shows how long messages take", 
     const start = Date.now();
     assert.ok(await student.clientCanWrite([leader], "20s"));
     assert.ok(Date.now() - start >= 200);
-    await waitForDiagram(page, /Write/, /0\.[2-9]\d\ss/);
+    await waitForDiagram(page, /Write/, /· [2-9]\d\d\sms/);
     await press(page, "Delay 10 s", leader);
     await student.reads("#latest-incident", "took over");
     await student.reads(".now", "delay[^.]*10\\ss");
