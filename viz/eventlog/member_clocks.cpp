@@ -1,6 +1,7 @@
 #include "viz/eventlog/member_clocks.hpp"
 
 #include "net/health/thresholds.hpp"
+#include "viz/diagnosis/rules.hpp"
 
 #include <algorithm>
 #include <cstddef>
