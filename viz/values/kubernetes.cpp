@@ -3,10 +3,10 @@
 #include "core/bytes.hpp"
 #include "core/time_format.hpp"
 #include "net/encoding/json_value.hpp"
+#include "viz/values/json.hpp"
 #include "viz/values/schema.hpp"
 #include "viz/values/text.hpp"
 
-#include <boost/json/parse.hpp>
 #include <climits>
 #include <fmt/core.h>
 
@@ -17,6 +17,9 @@ namespace graftd::viz::values {
 namespace {
 
 constexpr std::string_view protobuf_magic("k8s\0", 4);
+constexpr std::string_view cbor_magic = "\xd9\xd9\xf7";  // RFC 8949, section 3.4.6.
+constexpr std::size_t fields_max = 50'000;               // In one message.
+constexpr std::size_t owners_max = 100;
 
 // One field of a protobuf message.
 struct Field {
@@ -25,10 +28,14 @@ struct Field {
   std::string_view bytes{};
 };
 
-// Returns no fields unless `message` consists of the wire types that Kubernetes uses.
+// Returns no fields unless `message` has at most fields_max, of the wire types that Kubernetes
+// uses.
 std::vector<Field> parse_fields(std::string_view message) {
   std::vector<Field> fields;
   for (ByteReader in(message); in.remaining() > 0;) {
+    if (fields.size() == fields_max) {
+      return {};
+    }
     const std::uint64_t tag = in.varint();
     Field& field = fields.emplace_back(Field{static_cast<int>(tag / 8)});
     if (tag % 8 == 0) {
@@ -68,13 +75,8 @@ struct Envelope {
   std::string_view object;
 };
 
-std::optional<KubernetesObject> decode_json(std::string_view value) {
-  constexpr std::size_t depth_max = 256;  // The schema of a custom resource is deeply nested.
-  boost::json::parse_options options;
-  options.max_depth = depth_max;
-  boost::system::error_code error;
-  const boost::json::value parsed = boost::json::parse(value, error, {}, options);
-  const boost::json::object* root = parsed.if_object();
+std::optional<KubernetesObject> decode_json(const BoundedJson& json) {
+  const boost::json::object* root = json.value().if_object();
   const boost::json::object* metadata = root ? net::find_object(*root, "metadata") : nullptr;
   if (metadata == nullptr || !root->contains("kind") || !root->contains("apiVersion")) {
     return std::nullopt;
@@ -88,8 +90,9 @@ std::optional<KubernetesObject> decode_json(std::string_view value) {
       .is_being_deleted = !net::get_string(*metadata, "deletionTimestamp").empty()};
   if (const boost::json::array* owners = net::find_array(*metadata, "ownerReferences")) {
     for (const boost::json::value& owner : *owners) {
-      object.owner_uids.emplace_back(owner.is_object() ? net::get_string(owner.get_object(), "uid")
-                                                       : "");
+      if (owner.is_object() && object.owner_uids.size() < owners_max) {
+        object.owner_uids.emplace_back(net::get_string(owner.get_object(), "uid"));
+      }
     }
   }
   return object;
@@ -102,6 +105,9 @@ class LineWriter {
   void add_message(const std::vector<Field>& fields, std::string_view message, std::size_t depth) {
     int open_map = 0;
     for (const Field& field : fields) {
+      if (lines.size() > line_count_max) {
+        return;
+      }
       const FieldSchema schema = depth == 0 && field.number == 1
                                      ? FieldSchema{"metadata", FieldType::message, "ObjectMeta"}
                                      : find_field(message, field.number);
@@ -159,7 +165,7 @@ class LineWriter {
     add_line(name + ":", depth);
     const std::size_t line_count = lines.size();
     add_message(fields, schema.message, depth + 1);
-    if (lines.size() == line_count) {
+    if (lines.size() == line_count && line_count <= line_count_max) {
       lines.pop_back();
     }
   }
@@ -179,10 +185,24 @@ class LineWriter {
 
 }  // namespace
 
+bool is_object(std::string_view value) {
+  if (value.starts_with(protobuf_magic) || !encryption_prefix(value).empty()) {
+    return true;
+  }
+  if (value.find("apiVersion") == std::string_view::npos) {
+    return false;
+  }
+  if (value.starts_with(cbor_magic)) {
+    return true;
+  }
+  const BoundedJson json(value);
+  return json.is_too_complex() || decode_json(json).has_value();
+}
+
 std::optional<KubernetesObject> decode_object(std::string_view value) {
   const Envelope envelope(value);
   if (!envelope.is_valid()) {
-    return value.starts_with('{') ? decode_json(value) : std::nullopt;
+    return value.starts_with('{') ? decode_json(BoundedJson(value)) : std::nullopt;
   }
   KubernetesObject object{std::string(envelope.api_version), std::string(envelope.kind)};
   for (const Field& field : parse_fields(field_of(envelope.object, 1).bytes)) {
@@ -195,7 +215,7 @@ std::optional<KubernetesObject> decode_object(std::string_view value) {
       object.uid = field.bytes;
     } else if (name == "deletionTimestamp") {
       object.is_being_deleted = !field.bytes.empty();
-    } else if (name == "ownerReferences") {
+    } else if (name == "ownerReferences" && object.owner_uids.size() < owners_max) {
       object.owner_uids.emplace_back(field_of(field.bytes, 4).bytes);
     }
   }

@@ -17,11 +17,14 @@ struct KubernetesObject {
   std::string name_space{};  // Empty for a cluster-scoped object.
   std::string name{};
   std::string uid{};
-  std::vector<std::string> owner_uids{};
-  bool is_being_deleted = false;  // It has a deletionTimestamp.
+  std::vector<std::string> owner_uids{};  // At most the first 100.
+  bool is_being_deleted = false;          // It has a deletionTimestamp.
 };
 
-// Returns nullopt if `value` is encrypted or is not such an object.
+// Returns true if `value` is an object, even one that decode_object() cannot read.
+bool is_object(std::string_view value);
+
+// Returns nullopt if `value` is encrypted, is in CBOR, is too complex, or is not an object.
 std::optional<KubernetesObject> decode_object(std::string_view value);
 
 // Returns the fields of an object in protobuf as indented lines, or nullopt for any other value.

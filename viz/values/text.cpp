@@ -2,7 +2,6 @@
 
 #include "core/json_writer.hpp"
 
-#include <boost/algorithm/string/split.hpp>
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -21,7 +20,12 @@ std::vector<std::string> to_lines(std::string_view bytes) {
   constexpr std::size_t row_bytes = 16;
   std::vector<std::string> lines;
   if (is_plain_text(bytes)) {
-    return boost::split(lines, bytes, [](char c) { return c == '\n'; });
+    for (std::size_t begin = 0; begin <= bytes.size() && lines.size() <= line_count_max;) {
+      const std::size_t end = std::min(bytes.find('\n', begin), bytes.size());
+      lines.emplace_back(bytes.substr(begin, end - begin));
+      begin = end + 1;
+    }
+    return lines;
   }
   for (std::size_t i = 0; i < std::min(bytes.size(), dump_bytes_max); i += row_bytes) {
     std::string digits;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -7,6 +8,10 @@
 // Shows arbitrary bytes as lines.
 
 namespace graftd::viz::values {
+
+// A value is shown only up to this many lines, because a line can take a hundred times the memory
+// of the bytes that it shows. A function that stops early returns more lines than this.
+constexpr std::size_t line_count_max = 50'000;
 
 // Returns true if `bytes` is UTF-8 without control characters, other than tabs and line ends.
 bool is_plain_text(std::string_view bytes);

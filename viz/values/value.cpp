@@ -1,6 +1,6 @@
 #include "viz/values/value.hpp"
 
-#include "net/encoding/json_value.hpp"
+#include "viz/values/json.hpp"
 #include "viz/values/kubernetes.hpp"
 #include "viz/values/text.hpp"
 
@@ -21,7 +21,8 @@ Lines indent_json(std::string_view json) {
   Lines lines(1);
   std::size_t depth = 0;
   const auto break_line = [&] { lines.emplace_back(2 * std::min(depth, depth_max), ' '); };
-  for (std::size_t i = json.find_first_not_of(blanks); i < json.size();
+  for (std::size_t i = json.find_first_not_of(blanks);
+       i < json.size() && lines.size() <= line_count_max;
        i = json.find_first_not_of(blanks, i + 1)) {
     const char c = json[i];
     const std::size_t next = json.find_first_not_of(blanks, i + 1);
@@ -64,13 +65,9 @@ Description describe_one(std::string_view key, std::string_view value) {
   Description result{.is_secret = (object && object->kind == "Secret") ||
                                   key.find("/secrets/") != std::string_view::npos,
                      .is_being_deleted = object && object->is_being_deleted};
-  const auto is_json = [&] {
-    const auto parsed = is_plain_text(value) ? net::parse_json(value, {}) : std::nullopt;
-    return parsed && parsed->is_structured();
-  };
   if (std::optional<Lines> lines = object_lines(value)) {
     result.lines = *std::move(lines);
-  } else if (object || is_json()) {
+  } else if (object || BoundedJson(value).value().is_structured()) {
     result.title = "JSON";
     result.lines = indent_json(value);
   } else {
@@ -86,6 +83,15 @@ Description describe_one(std::string_view key, std::string_view value) {
     }
   }
   return result;
+}
+
+// Returns true if `lines` had to be shortened.
+bool truncate(Lines& lines) {
+  if (lines.size() <= line_count_max) {
+    return false;
+  }
+  lines.resize(line_count_max);
+  return true;
 }
 
 // Appends all lines of `a` and `b`, each with its sign, and the common ones only once.
@@ -147,10 +153,16 @@ Description describe(std::string_view key,
                      std::string_view value,
                      std::optional<std::string_view> before) {
   Description result = describe_one(key, value);
+  bool is_truncated = truncate(result.lines);
   if (before) {
-    const Description old = describe_one(key, *before);
+    Description old = describe_one(key, *before);
+    is_truncated |= truncate(old.lines);
     result.lines = diff_lines(old.lines, result.lines);
     result.is_secret = result.is_secret || old.is_secret;
+  }
+  if (is_truncated) {
+    result.lines.push_back(
+        fmt::format(" ... only the first {} lines were decoded", line_count_max));
   }
   return result;
 }

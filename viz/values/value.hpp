@@ -9,6 +9,7 @@
 //
 //   value.hpp       describes any value, and compares two of them
 //   kubernetes.hpp  decodes Kubernetes' objects, with the field names in schema.hpp
+//   json.hpp        parses JSON in bounded memory
 //   text.hpp        splits text into lines, and dumps other bytes
 //
 // The results can contain any bytes of the input, so the caller must escape them.
@@ -23,7 +24,8 @@ struct Description {
   bool is_being_deleted = false;
 };
 
-// Describes `value`. With `before`, the lines are the diff_lines() from that value.
+// Describes `value`. With `before`, the lines are the diff_lines() from that value. The last
+// line says so if a value has too many lines to show or to compare.
 Description describe(std::string_view key,
                      std::string_view value,
                      std::optional<std::string_view> before = std::nullopt);

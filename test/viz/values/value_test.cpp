@@ -1,7 +1,9 @@
 #include "viz/values/value.hpp"
 
 #include "test/viz/values/objects.hpp"
+#include "viz/values/json.hpp"
 #include "viz/values/kubernetes.hpp"
+#include "viz/values/text.hpp"
 
 #include <doctest/doctest.h>
 
@@ -15,6 +17,24 @@ std::string scaled(const std::string& kind, std::uint64_t replicas) {
   const std::string managed_fields = bytes_field(17, bytes_field(1, std::to_string(replicas)));
   return kubernetes_object(
       kind, "shop", "web", managed_fields, bytes_field(2, integer_field(1, replicas)));
+}
+
+TEST_CASE("a value that would decode to much more than its size is cut short") {
+  std::string numbers = "[0";
+  for (int i = 0; i < 100'000; ++i) {
+    numbers += ",0";
+  }
+  const std::string blank_lines(1'400'000, '\n');
+  for (const std::string& value : {numbers + "]", blank_lines}) {
+    CHECK(describe("key", value).lines.size() == line_count_max + 1);
+    CHECK(describe("key", value, value + "\n").lines.back() ==
+          " ... only the first 50000 lines were decoded");
+  }
+  for (int i = 0; i < 2'000'000; ++i) {
+    numbers += ",0";
+  }
+  CHECK(BoundedJson(numbers + "]").is_too_complex());
+  CHECK(describe("key", numbers + "]").title == "Text");
 }
 
 TEST_CASE("scaling a Deployment to zero names the field and both numbers") {
