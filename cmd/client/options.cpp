@@ -177,6 +177,12 @@ void declare_revert_flags(cli::Command& command, Flags& flags) {
                scope.with_leased,
                "also revert keys that have or had a lease, which can give a lock two holders");
   command
+      .flag("destructive",
+            scope.is_destructive,
+            "also overwrite and delete live Kubernetes objects, which bypasses their finalizers "
+            "and can erase volumes")
+      .without_env_var();
+  command
       .flag("force",
             scope.is_forced,
             "also write Kubernetes objects that were being deleted, or whose encryption key seems "

@@ -84,6 +84,58 @@ std::string_view parent_segment(std::string_view key) {
   return slash == std::string_view::npos ? key : key.substr(slash + 1);
 }
 
+// A write to etcd bypasses the API server, and controllers then act on things that no archive has:
+// they erase the volume of a deleted claim, or start a Pod a second time on its former node.
+void protect_live_objects(Plan& plan, const Scope& scope) {
+  for (Step& step : plan.steps) {
+    if (!step.is_live_object || !step.skipped.empty()) {
+      continue;
+    }
+    if (!step.past) {
+      if (scope.is_destructive) {
+        plan.notes.insert(
+            "WARNING: Deleting Kubernetes objects in this way bypasses their finalizers. Volumes "
+            "and their data can be lost, and no archive brings those back.");
+      } else {
+        step.skipped = "it is a newer Kubernetes object";
+        plan.notes.insert(
+            "Newer Kubernetes objects stay; delete them with kubectl. -destructive would delete "
+            "them here, but it bypasses their finalizers, and volumes can be lost.");
+      }
+    } else if (scope.is_destructive || scope.match == Scope::Match::exact) {
+      plan.notes.insert(
+          "WARNING: Overwriting a Kubernetes object bypasses the API server's checks. It can move "
+          "a Pod, unbind a volume, or give a Lease to its former holder.");
+    } else if (step.is_being_deleted) {
+      step.skipped = "it is being deleted";
+      plan.notes.insert(
+          "WARNING: Kubernetes is still deleting some objects, and a claim takes its volume with "
+          "it. To keep one, revert its key with -exact now.");
+      plan.is_incomplete = true;
+    } else {
+      step.skipped = "it is a live Kubernetes object";
+      plan.notes.insert(
+          "Live Kubernetes objects stay as they are. To overwrite one, revert its key with "
+          "-exact.");
+    }
+  }
+}
+
+// Returns the names of those `terminating` namespaces whose deletion the plan does not undo.
+std::set<std::string> still_terminating(const Plan& plan,
+                                        std::map<std::string, std::string> terminating) {
+  for (const Step& step : plan.steps) {
+    if (step.past && step.skipped.empty()) {
+      terminating.erase(step.key);
+    }
+  }
+  std::set<std::string> names;
+  for (const auto& [key, name] : terminating) {
+    names.insert(name);
+  }
+  return names;
+}
+
 // Skips the objects that Kubernetes would delete again, or could not read.
 void skip_hazards(Plan& plan,
                   const Objects& objects,
@@ -107,8 +159,8 @@ void skip_hazards(Plan& plan,
       step.skipped =
           is_doomed ? "the namespace is or was being deleted" : "it was already being deleted";
       plan.notes.insert(
-          "To undo a deletion, choose a moment before it began, which `history -diff` shows, and "
-          "do not pass -deleted while it is in progress.");
+          "To undo a deletion, choose a moment before it began, which `history -diff` shows. If a "
+          "namespace is still being deleted, first revert its own key with -exact.");
       plan.is_incomplete |= is_doomed;
     } else if (retired.includes(step.key, step.past->value, object && object->kind == "Secret")) {
       step.skipped = object ? "it is not encrypted, unlike all present Secrets"
@@ -288,13 +340,17 @@ void Planner::add_present(const std::string& key, const Stored& stored) {
   // Deleting an object first could make its controller create it again.
   const std::optional<values::KubernetesObject> object = values::decode_object(stored.value);
   step.stage = object ? Stage::object_deletions : Stage::ordinary;
+  if (is_terminating_namespace(object)) {
+    terminating_[key] = object->name;
+  }
   if (scope_.only_deleted ||
       (step.past && step.past->value == stored.value && step.past->lease == stored.lease)) {
     steps_.erase(key);
-    if (is_terminating_namespace(object)) {
-      terminating_.insert(object->name);
-    }
+    return;
   }
+  step.is_being_deleted = object && object->is_being_deleted;
+  step.is_live_object = !scope_.name_space.empty() || values::is_object(stored.value) ||
+                        (step.past && values::is_object(step.past->value));
 }
 
 Plan Planner::finish(const Questions& questions) {
@@ -333,8 +389,9 @@ Plan Planner::finish(const Questions& questions) {
     }
   }
   steps_.clear();
+  protect_live_objects(plan, scope_);
   if (!scope_.is_forced) {
-    skip_hazards(plan, objects, questions, terminating_);
+    skip_hazards(plan, objects, questions, still_terminating(plan, terminating_));
   }
   place_after_owners(plan.steps, objects);
   std::ranges::stable_sort(plan.steps, is_written_before);

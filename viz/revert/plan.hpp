@@ -32,7 +32,10 @@ struct Scope {
   std::string name_space{};
   bool only_deleted = false;  // Keys that exist are left alone.
   bool with_leased = false;   // Keys that have or had a lease are reverted too.
-  bool is_forced = false;     // Kubernetes objects are written even if that seems harmful.
+  bool is_forced = false;     // Objects return even if Kubernetes may delete or not decrypt them.
+  // Live Kubernetes objects are overwritten and deleted. Otherwise only Match::exact overwrites
+  // one.
+  bool is_destructive = false;
 
   // Returns the disjoint ranges that contain all covered keys, in ascending order.
   std::vector<kv::KeyRange> ranges() const;
@@ -65,6 +68,8 @@ struct Step {
   std::optional<Stored> past{};    // nullopt if the key did not exist.
   std::uint64_t mod_revision = 0;  // In the preview; 0 if the key did not exist.
   std::string skipped{};           // Why the key is not written; empty if it is.
+  bool is_live_object = false;     // The key exists, and belongs to Kubernetes.
+  bool is_being_deleted = false;   // The present object waits only for its finalizers.
   // Steps are written in the order of their stages, and within a stage by ascending depth.
   Stage stage = Stage::ordinary;
   std::size_t depth = 0;  // The length of the longest chain of its owners in the same stage.
@@ -77,7 +82,7 @@ struct Step {
 struct Plan {
   std::vector<Step> steps{};      // In the order of writing.
   std::set<std::string> notes{};  // Sentences for the operator.
-  bool is_incomplete = false;     // A namespace or an encrypted value is skipped.
+  bool is_incomplete = false;     // A deletion stays in effect that the operator could undo.
 
   // Returns a text such as "2 to restore, 0 to change, 1 to delete, 0 to skip".
   std::string summary() const;
@@ -110,8 +115,8 @@ class Planner {
   Scope scope_;
   std::vector<std::string> unmatched_ = scope_.operands;
   std::map<std::string, Step> steps_;
-  std::set<std::string>
-      terminating_;  // The namespaces that stay as they are, and are being deleted.
+  // The names of the namespaces that are being deleted now, by their keys.
+  std::map<std::string, std::string> terminating_;
 };
 
 }  // namespace graftd::viz::revert

@@ -40,7 +40,8 @@ revert::Plan make_plan(etcdclient::Client& client,
       .match = get_bool(body, "exact") ? revert::Scope::Match::exact : revert::Scope::Match::prefix,
       .name_space = get_bytes(body, "namespace"),
       .only_deleted = get_bool(body, "deleted"),
-      .with_leased = get_bool(body, "leased")};
+      .with_leased = get_bool(body, "leased"),
+      .is_destructive = get_bool(body, "destructive")};
   const Revision past{get_uint(body, "revision").value_or(0)};
   if (past == Revision{}) {
     throw revert::PlanError("the revision must be 1 or more");

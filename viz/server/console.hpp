@@ -13,8 +13,9 @@ namespace graftd::viz::server {
 // values::Description. "before" is optional. "omitted_lines" counts those beyond the first 2,000.
 http::Response describe_value(const http::Request& request);
 
-// Answers POST /vizor/revert, {"operand","exact","namespace","deleted","leased","revision"}, with a
-// preview. If the request also has the "present_revision" of a preview, it writes that plan.
+// Answers POST /vizor/revert, {"operand","exact","namespace","deleted","leased","destructive",
+// "revision"}, with a preview. If the request also has the "present_revision" of a preview, it
+// writes that plan.
 http::Response revert_keys(const http::Request& request, etcdclient::Options cluster);
 
 }  // namespace graftd::viz::server

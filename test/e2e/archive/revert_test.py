@@ -96,7 +96,23 @@ class RevertGraftd(ArchiveCase):
         self.assertIn("name is empty", self.revert("-namespace", "", "/", *past, late, exit_code=2))
         self.revert(pod, *past, late, "-force")
         self.assertEqual(list(self.revisions()), [pod])
-        self.assertIn("Reverted 2 of 2", self.revert("-namespace", "shop", *past, marked - 1))
+        self.assertIn("To keep one, revert its key with -exact",
+                      self.revert("-namespace", "shop", *past, marked - 1, exit_code=1))
+        self.revert("-exact", pod, *past, marked - 1)
+        self.assertIn("Nothing differs", self.revert("-namespace", "shop", *past, marked - 1))
+
+    def test_live_objects_need_their_exact_key_or_the_destructive_flag(self):
+        source, _ = self.start_source()
+        web, claim = "/registry/deployments/shop/web", "/registry/persistentvolumeclaims/shop/data"
+        good = self.write({web: kubernetes_objects.deployment("shop", "web", 5)})
+        last = self.write({web: kubernetes_objects.deployment("shop", "web", 0),
+                           claim: kubernetes_objects.encode("PersistentVolumeClaim", "shop", "data")})
+        self.assertIn("0 to delete, 2 to skip", self.revert("-to", good, "-namespace", "shop", "-force"))
+        self.assertEqual(revision_of(source), last)
+        self.revert("-to", good, "-exact", web, claim)
+        self.assertEqual(self.revisions(), {web: last + 1, claim: last})
+        self.assertIn("bypasses their finalizers", self.revert("-to", good, "/registry/", "-destructive"))
+        self.assertEqual(list(self.revisions()), [web])
 
     def test_a_secret_with_a_retired_encryption_key_is_skipped_unless_forced(self):
         source, _ = self.start_source()

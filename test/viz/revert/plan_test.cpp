@@ -4,6 +4,8 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
+
 namespace graftd::viz::revert {
 namespace {
 
@@ -67,7 +69,7 @@ TEST_CASE("a namespace returns before its objects, and owners before their depen
       {"/r/pods/other/shop", kubernetes_object("Pod", "other", "shop")},
       {"/r/pods/shop/p", kubernetes_object("Pod", "shop", "p", owned_by("r"))},
       {"/r/replicasets/shop/r", kubernetes_object("ReplicaSet", "shop", "r", owned_by("d"))}};
-  CHECK(plan({.operands = {"/r/"}, .name_space = "shop"},
+  CHECK(plan({.operands = {"/r/"}, .name_space = "shop", .is_destructive = true},
              past,
              {{"/r/b/shop/n", kubernetes_object("Pod", "shop", "n")}}) ==
         Lines{"restore /r/namespaces/shop",
@@ -100,6 +102,51 @@ TEST_CASE("an object that was being deleted is skipped, and so is everything in 
       {"/r/pods/shop/p", kubernetes_object("Pod", "shop", "p")}};
   CHECK(plan({{"/"}}, doomed, {}) ==
         Lines{"skip /r/namespaces/shop", "restore /r/pods/other/p", "skip /r/pods/shop/p"});
+}
+
+TEST_CASE("a live object is overwritten only by its exact key, and deleted only on request") {
+  const std::string head = R"({"kind":"A","apiVersion":"v1","metadata":{},"spec":)";
+  const std::string encrypted = "k8s:enc:aescbc:v1:key:x";
+  for (const std::string& object : {kubernetes_object("Pod", "shop", "p"),
+                                    head + "1}",
+                                    " " + head + "1}",
+                                    head + std::string(300, '[') + std::string(300, ']') + "}",
+                                    encrypted,
+                                    std::string("\xd9\xd9\xf7\xa1japiVersion")}) {
+    CAPTURE(object);
+    const Keys past = {{"is", "text"}, {"plain", "1"}, {"was", object}};
+    const Keys present = {{"is", object}, {"new", object}, {"plain", "2"}, {"was", "text"}};
+    const auto sorted_plan = [&](Scope::Match match, bool is_destructive) {
+      Lines lines = plan({.operands = {"is", "new", "plain", "was"},
+                          .match = match,
+                          .with_leased = true,
+                          .is_forced = true,
+                          .is_destructive = is_destructive},
+                         past,
+                         present);
+      std::ranges::sort(lines);
+      return lines;
+    };
+    for (const Scope::Match match : {Scope::Match::prefix, Scope::Match::glob}) {
+      CHECK(sorted_plan(match, false) == Lines{"change plain", "skip is", "skip new", "skip was"});
+    }
+    CHECK(sorted_plan(Scope::Match::exact, false) ==
+          Lines{"change is", "change plain", "change was", "skip new"});
+    CHECK(sorted_plan(Scope::Match::prefix, true) ==
+          Lines{"change is", "change plain", "change was", "delete new"});
+  }
+  CHECK(plan({.operands = {"/"}, .name_space = "shop"}, {}, {{"/a/shop/b", "text"}}) ==
+        Lines{"skip /a/shop/b"});
+}
+
+TEST_CASE("nothing returns to a namespace whose deletion goes on") {
+  const Keys past = {{"/namespaces/shop", kubernetes_object("Namespace", "", "shop")},
+                     {"/pods/shop/p", kubernetes_object("Pod", "shop", "p")}};
+  const Keys present = {
+      {"/namespaces/shop", kubernetes_object("Namespace", "", "shop", deletion_timestamp())}};
+  CHECK(plan({{"/"}}, past, present) == Lines{"skip /namespaces/shop", "skip /pods/shop/p"});
+  CHECK(plan({.operands = {"/"}, .is_destructive = true}, past, present) ==
+        Lines{"change /namespaces/shop", "restore /pods/shop/p"});
 }
 
 TEST_CASE("a Secret is skipped unless a present Secret is stored in the same way") {
