@@ -28,12 +28,13 @@ class PrivateFileWriter {
   void write(std::string_view bytes);
   // Returns the path of the temporary file, after flushing what was written.
   const std::string& flush();
+  // Makes what was written durable.
+  void sync();
   // Fsyncs the file and renames it to its final path, or to `path` in the same directory. Call it
   // at most once.
   void commit(const std::string& path = "");
 
  private:
-  void sync();
   void sync_directory() const;
   void check(bool ok) const;
 

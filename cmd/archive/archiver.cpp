@@ -1,13 +1,16 @@
 #include "cmd/archive/archiver.hpp"
 
 #include "cmd/archive/base_job.hpp"
-#include "cmd/cli/flag_values.hpp"
+#include "cmd/archive/destination.hpp"
 #include "cmd/cli/logging/log.hpp"
+#include "core/duration.hpp"
+#include "net/etcdclient/scan.hpp"
 #include "net/etcdclient/watch.hpp"
 #include "net/loop/clock.hpp"
 #include "net/service/errors.hpp"
 #include "net/tls/client_socket.hpp"
 #include "store/archive/follower.hpp"
+#include "store/archive/state.hpp"
 
 #include <fmt/core.h>
 
@@ -15,6 +18,7 @@
 #include <deque>
 #include <map>
 #include <thread>
+#include <type_traits>
 #include <utility>
 
 namespace graftd::archive {
@@ -23,7 +27,7 @@ namespace {
 namespace pb = etcdserverpb;
 using Clock = std::chrono::steady_clock;
 using LeaseStatus = pb::LeaseTimeToLiveResponse;
-using store::archive::ArchiveFile;
+using store::archive::Archive;
 using store::archive::Change;
 using store::archive::Follower;
 using store::archive::HistoryBreak;
@@ -33,16 +37,23 @@ constexpr Duration tick = std::chrono::milliseconds(50);
 constexpr Duration read_interval = std::chrono::seconds(1);
 // etcd sends nothing while it collects a large response.
 constexpr Duration watch_silence_max = std::chrono::minutes(1);
-constexpr Duration base_retry_max = std::chrono::minutes(10);
 constexpr std::size_t segment_bytes_target = 16 << 20;
-// Bases that only save a change of the users take no more room than this.
-constexpr double user_base_bytes_per_day = 1 << 30;
+// The memory that one revision may take, in addition to that of the keys that it can delete.
+constexpr std::size_t revision_bytes_max = 128 << 20;
 
 struct OtherCluster : std::runtime_error {
   using std::runtime_error::runtime_error;
 };
 
 Revision to_revision(std::int64_t number) { return {static_cast<std::uint64_t>(number)}; }
+
+store::archive::Version to_put(const pb::KeyValue& kv) {
+  return {.revision = to_revision(kv.mod_revision()),
+          .metadata = {to_revision(kv.create_revision()),
+                       static_cast<std::uint64_t>(kv.version()),
+                       {static_cast<std::uint64_t>(kv.lease())}},
+          .value_bytes = kv.value().size()};
+}
 
 Change to_change(const pb::Event& event) {
   const pb::KeyValue& kv = event.kv();
@@ -51,10 +62,7 @@ Change to_change(const pb::Event& event) {
   }
   Change change{.key = kv.key(), .version = {.revision = to_revision(kv.mod_revision())}};
   if (event.type() == pb::Event::PUT) {
-    change.version.metadata = {to_revision(kv.create_revision()),
-                               static_cast<std::uint64_t>(kv.version()),
-                               {static_cast<std::uint64_t>(kv.lease())}};
-    change.version.value_bytes = kv.value().size();
+    change.version = to_put(kv);
   }
   const pb::Stamp& stamp = event.stamp();
   change.stamp.time = WallInstant(Duration(stamp.time_us()));
@@ -65,6 +73,19 @@ Change to_change(const pb::Event& event) {
                                         stamp.is_lease_expiry()});
   }
   return change;
+}
+
+// Returns the memory that a change to each of the latest keys would take, or 0 without a base.
+std::size_t latest_keys_bytes(Archive& archive) {
+  if (archive.spans().back().bases.empty()) {
+    return 0;
+  }
+  std::size_t bytes = 0;
+  const auto all = [](std::string_view) { return true; };
+  for (const auto& [key, state] : read_state(archive, archive.find({}), all)) {
+    bytes += Follower::change_bytes(key, state.version.value_bytes);
+  }
+  return bytes;
 }
 
 // Adds what to do to the errors that a new user meets first. The texts that it looks for are those
@@ -79,9 +100,6 @@ std::string with_advice(const std::runtime_error& error, bool may_need_tls) {
   if (may_need_tls && (is_closed || has("Connection reset"))) {
     return message + "; if the source uses TLS, give -cacert, -cert and -key";
   }
-  if (has("No space left")) {
-    return message + "; enlarge the disk, or lower -keep or -max-size";
-  }
   return message;
 }
 
@@ -90,31 +108,11 @@ struct Shared {
   const Settings& settings;
   Measurements& measurements;
   const std::atomic<bool>& is_stopping;
-  store::archive::Writer writer{settings.directory, settings.retention};
+  Destination destination{settings, measurements, is_stopping};
   std::optional<HistoryBreak> history_break{};  // If set, the next connection begins a generation.
   // graftd limits the size of a response, and etcd is slow with fragments.
   bool needs_fragments = false;
-  bool is_base_damaged = false;
   bool may_need_tls = !settings.source.certificates;  // Until the source has been followed.
-  Clock::time_point next_base_attempt{};
-  Duration base_retry = std::chrono::seconds(1);
-  std::optional<std::size_t> newest_base{};  // Its position in the files, if the last span has one.
-
-  // Call it after each change to the files.
-  void survey() {
-    const std::vector<store::archive::Span> spans = find_spans(writer.files());
-    const auto span =
-        std::find_if(spans.rbegin(), spans.rend(), [](auto& one) { return !one.bases.empty(); });
-    const bool has_base = span != spans.rend();
-    newest_base.reset();
-    if (has_base && span == spans.rbegin()) {
-      newest_base = span->bases.back() - writer.files().data();
-    }
-    measurements.restorable_until_us = has_base ? span->back().time.time_since_epoch().count() : 0;
-    measurements.base_time_us = has_base ? span->bases.back()->time.time_since_epoch().count() : 0;
-    measurements.revision = has_base ? span->back().to.value : 0;
-    measurements.bytes = writer.bytes();
-  }
 
   void report_error(const std::string& text,
                     const HostPort& endpoint,
@@ -132,13 +130,13 @@ class Session {
   Session(Shared& shared, const HostPort& endpoint)
       : shared_(shared),
         settings_(shared.settings),
-        writer_(shared.writer),
+        destination_(shared.destination),
+        writer_(destination_.writer()),
         endpoint_(endpoint),
         connection_(settings_.source, endpoint) {}
 
   bool is_leader() {
-    const auto status =
-        connection_.call<pb::StatusResponse>("Maintenance/Status", pb::StatusRequest());
+    const pb::StatusResponse status = read_status();
     return status.leader() == status.header().member_id();
   }
 
@@ -154,7 +152,9 @@ class Session {
       if (Clock::now() >= next_read_ || Clock::now() >= next_segment_) {
         read_source();
       }
-      check_files();
+      if (!destination_.check_files()) {
+        throw std::runtime_error("another program has added or removed files of the archive");
+      }
       if (follower_->is_verified()) {
         if (!has_followed_) {
           has_followed_ = true;
@@ -174,6 +174,10 @@ class Session {
 
   // Publishes what has been received, unless that has already failed.
   void finish() {
+    end_base();
+    if (has_watched_) {
+      destination_.on_watch_ended();
+    }
     if (!follower_) {
       return;
     }
@@ -196,6 +200,10 @@ class Session {
     }
     clock_offset_ = offset;
     return now;
+  }
+
+  pb::StatusResponse read_status() {
+    return connection_.call<pb::StatusResponse>("Maintenance/Status", pb::StatusRequest());
   }
 
   pb::ResponseHeader read_revision() {
@@ -233,7 +241,7 @@ class Session {
     const WallInstant time = wall_now();
     const pb::ResponseHeader header = read_revision();
     const Revision revision = to_revision(header.revision());
-    writer_.reload();
+    destination_.reload();
     check_cluster(header.cluster_id());
     const bool is_new = writer_.files().empty() || shared_.history_break;
     if (is_new) {
@@ -244,6 +252,8 @@ class Session {
     published_ = follower_->revision();
     published_time_ = follower_->time();
     follower_->on_read(revision, time);
+    has_watched_ = true;
+    destination_.on_watch_started();
     open_watch();
     // A watch that is always refused must not begin a generation at each attempt.
     const auto first = watch_->next(Clock::now() + settings_.source.timeout);
@@ -253,30 +263,91 @@ class Session {
     on_response(std::get<pb::WatchResponse>(*first));
     if (is_new) {
       const HistoryBreak cause = shared_.history_break.value_or(HistoryBreak(""));
-      writer_.begin_generation({.cluster_id = header.cluster_id(),
-                                .reason = cause.what(),
-                                .refutes_previous = cause.refutes_previous},
-                               revision,
-                               time);
+      destination_.begin_generation({.cluster_id = header.cluster_id(),
+                                     .reason = cause.what(),
+                                     .refutes_previous = cause.refutes_previous},
+                                    revision,
+                                    time);
       shared_.history_break.reset();
-      shared_.next_base_attempt = {};
     }
-    shared_.survey();
   }
 
-  store::archive::Tail read_tail() {
+  // Returns what `read` makes of the archive. A generation ends if its files cannot be read.
+  template <class Read>
+  std::invoke_result_t<Read, Archive&> read_archive(const Read& read) {
     try {
-      store::archive::Archive archive(writer_.path());
-      if (archive.spans().back().segments.empty()) {
-        throw HistoryBreak("files were missing");
-      }
-      return store::archive::read_tail(archive);
+      Archive archive(writer_.path());
+      return read(archive);
     } catch (const store::archive::ArchiveError& error) {
       throw HistoryBreak(error.what());
     }
   }
 
+  store::archive::Tail read_tail() {
+    return read_archive([](Archive& archive) {
+      if (archive.spans().back().segments.empty()) {
+        throw HistoryBreak("files were missing");
+      }
+      return store::archive::read_tail(archive);
+    });
+  }
+
+  // Returns what digest_at() would for the source's keys. The reads use the connection of the
+  // watch, so that the source cannot be replaced between them and the watch.
+  Digest read_source_digest(Revision revision) {
+    const auto read = [&](const pb::RangeRequest& request) {
+      if (shared_.is_stopping) {
+        throw std::runtime_error("the archiver is stopping");
+      }
+      return connection_.call<pb::RangeResponse>("KV/Range", request);
+    };
+    Digest sum;
+    const auto add = [&](const pb::KeyValue& kv) {
+      sum.value += digest_of_change(kv.key(), to_put(kv), kv.value()).value;
+      return true;
+    };
+    try {
+      etcdclient::scan(
+          read, kv::prefix_range(""), revision, [](std::string_view) { return true; }, add);
+    } catch (const grpc::CallError& error) {
+      if (error.code != grpc::StatusCode::out_of_range) {
+        throw;
+      }
+      throw HistoryBreak(fmt::format(
+          "the source had compacted its history beyond revision {}, at which the archive ended",
+          revision.value));
+    }
+    return sum;
+  }
+
+  void compare_keys() {
+    const Digest archived = read_archive([](Archive& archive) {
+      if (archive.spans().back().bases.empty()) {
+        throw HistoryBreak(
+            "the source and the archive had no history in common by which to rule out a restore");
+      }
+      return digest_at(archive, archive.find({}));
+    });
+    follower_->on_comparison(read_source_digest(follower_->revision()) == archived);
+    last_progress_ = Clock::now();
+  }
+
+  // One small request can delete or rewrite all keys, so the limit grows by their size. That is
+  // taken from the archive, because a source that sends too much may also lie about its size.
+  void raise_revision_limit() {
+    look_up_leases();
+    publish();
+    revision_limit_ = revision_bytes_max + read_archive(latest_keys_bytes);
+    if (follower_->partial_bytes() > revision_limit_) {
+      throw HistoryBreak(fmt::format("revision {} was much larger than all archived keys together",
+                                     follower_->revision().next().value));
+    }
+  }
+
   void open_watch() {
+    if (follower_->needs_comparison()) {
+      compare_keys();
+    }
     pb::WatchCreateRequest request;
     request.set_key(std::string(1, '\0'));
     request.set_range_end(std::string(1, '\0'));
@@ -294,13 +365,7 @@ class Session {
       }
       last_progress_ = Clock::now();
       if (const auto* event = std::get_if<pb::Event>(&*item)) {
-        const Change change = to_change(*event);
-        if (const LeaseId lease = change.version.metadata.lease;
-            lease != LeaseId{} && lease_ttls_.try_emplace(lease).second) {
-          unknown_leases_.push_back(lease);
-        }
-        const std::string_view value = event->kv().value();
-        follower_->on_change(change, value.substr(0, change.version.value_bytes), wall_now());
+        on_event(*event);
       } else {
         on_response(std::get<pb::WatchResponse>(*item));
       }
@@ -309,6 +374,21 @@ class Session {
       last_progress_ = Clock::now();
     } else if (Clock::now() - last_progress_ > watch_silence_max) {
       throw std::runtime_error("the watch has stalled");
+    }
+  }
+
+  void on_event(const pb::Event& event) {
+    const Change change = to_change(event);
+    const LeaseId lease = change.version.metadata.lease;
+    const bool is_new = change.version.revision > follower_->revision();
+    if (is_new && lease != LeaseId{} && !lease_ttls_.contains(lease)) {
+      lease_ttls_[lease] = 0;
+      unknown_leases_.push_back(lease);
+    }
+    const std::string_view value = event.kv().value();
+    follower_->on_change(change, value.substr(0, change.version.value_bytes), wall_now());
+    if (follower_->partial_bytes() > revision_limit_) {
+      raise_revision_limit();
     }
   }
 
@@ -354,17 +434,6 @@ class Session {
     unknown_leases_.pop_front();
   }
 
-  // The next connection notices what is missing, and saves a base if necessary.
-  void check_files() {
-    constexpr int segments_per_listing = 6;
-    if (Clock::now() >= next_listing_) {
-      next_listing_ = Clock::now() + segments_per_listing * settings_.interval;
-      if (store::archive::list_files(writer_.path()).size() != writer_.files().size()) {
-        throw std::runtime_error("another program has added or removed files of the archive");
-      }
-    }
-  }
-
   void read_source() {
     next_read_ = Clock::now() + read_interval;
     const WallInstant time = wall_now();
@@ -385,46 +454,38 @@ class Session {
     }
   }
 
-  bool is_base_due(std::uint64_t users_version) {
-    const std::optional<std::size_t> position = shared_.newest_base;
-    if (!position || shared_.is_base_damaged) {
-      return true;
+  void start_base_if_due() {
+    next_base_poll_ = Clock::now() + settings_.interval;
+    base_users_version_ = read_users_version();
+    if (!destination_.is_base_due(base_users_version_)) {
+      return;
     }
-    const Duration age = std::chrono::abs(wall_now() - writer_.files()[*position].time);
-    const std::uint64_t later_bytes = writer_.bytes(*position + 1);
-    const std::uint64_t base_bytes = writer_.bytes(*position) - later_bytes;
-    // Only a later base lets segments expire.
-    return age >= settings_.base_interval ||
-           later_bytes > std::max(base_bytes, settings_.retention.bytes_max / 4) ||
-           (users_version != writer_.header().users_version &&
-            age >=
-                std::chrono::days(1) * (static_cast<double>(base_bytes) / user_base_bytes_per_day));
+    const auto source_bytes = static_cast<std::uint64_t>(read_status().dbsize());
+    if (destination_.try_start_base(std::min(source_bytes, json_safe_limit))) {
+      base_job_.emplace(writer_, settings_.source, endpoint_, follower_->revision());
+    }
+  }
+
+  void end_base() {
+    if (base_job_) {
+      destination_.on_base_ended(*base_job_);
+      base_job_.reset();
+    }
   }
 
   void advance_base() {
     try {
-      if (base_job_ && base_job_->advance(writer_, published_, base_users_version_)) {
-        base_job_.reset();
-        shared_.is_base_damaged = false;
-        shared_.base_retry = std::chrono::seconds(1);
-        shared_.survey();
-        logging::log_info("saved a base",
-                          {{"file", writer_.files().back().name()},
-                           {"size", cli::format_bytes(writer_.bytes(writer_.files().size() - 1))}});
-      } else if (!base_job_ && Clock::now() >= shared_.next_base_attempt) {
-        shared_.next_base_attempt = Clock::now() + settings_.interval;
-        base_users_version_ = read_users_version();
-        if (is_base_due(base_users_version_)) {
-          base_job_.emplace(writer_, settings_.source, endpoint_, follower_->revision());
-        }
+      if (base_job_ && base_job_->advance(published_)) {
+        destination_.add_base(*base_job_, base_users_version_);
+        end_base();
+      } else if (!base_job_ && Clock::now() >= next_base_poll_) {
+        start_base_if_due();
       }
     } catch (const HistoryBreak&) {
       throw;
     } catch (const std::runtime_error& error) {
-      base_job_.reset();
+      end_base();
       shared_.report_error("cannot save a base; retrying", endpoint_, error);
-      shared_.next_base_attempt = Clock::now() + shared_.base_retry;
-      shared_.base_retry = std::min(2 * shared_.base_retry, base_retry_max);
     }
   }
 
@@ -442,24 +503,20 @@ class Session {
       }
     }
     older_ttls_ = std::exchange(lease_ttls_, {});
-    const std::uint64_t oldest = writer_.files().front().number;
     try {
-      writer_.add_segment(batch, follower_->time());
+      destination_.add_segment(batch, follower_->time());
     } catch (const std::runtime_error&) {
       follower_.reset();
       throw;
     }
     published_ = follower_->revision();
     published_time_ = follower_->time();
-    shared_.survey();
-    if (const auto& first = writer_.files().front(); first.number != oldest) {
-      logging::log_info("removed expired files", {{"oldest_file", first.name()}});
-    }
   }
 
   Shared& shared_;
   const Settings& settings_;
-  store::archive::Writer& writer_;
+  Destination& destination_;
+  const store::archive::Writer& writer_;
   HostPort endpoint_;
   etcdclient::Connection connection_;
   std::optional<Follower> follower_;
@@ -471,13 +528,44 @@ class Session {
   std::deque<LeaseId> unknown_leases_;
   Revision published_;
   WallInstant published_time_;
+  std::size_t revision_limit_ = revision_bytes_max;
+  bool has_watched_ = false;
   bool has_followed_ = false;
   std::optional<Duration> clock_offset_;
-  Clock::time_point next_listing_ = Clock::now();
+  Clock::time_point next_base_poll_ = Clock::now();
   Clock::time_point next_read_ = Clock::now();
   Clock::time_point next_segment_ = Clock::now() + settings_.interval;
   Clock::time_point last_progress_ = Clock::now();
 };
+
+// Waits until a watch is allowed and the disk can take its changes, without using the source.
+// Returns false if the archiver is stopping.
+bool wait_for_destination(Shared& shared) {
+  Destination& destination = shared.destination;
+  if (const Duration delay = destination.watch_delay(); delay > Duration{}) {
+    logging::log_info("waiting to spare the source, because the last attempts published nothing",
+                      {{"delay", format_duration(round_duration(delay))}});
+  }
+  while (!shared.is_stopping) {
+    try {
+      if (!destination.check_files()) {
+        destination.reload();
+      }
+      destination.prepare_watch();
+      if (destination.watch_delay() == Duration{}) {
+        return true;
+      }
+    } catch (const store::archive::NoRoom& shortage) {
+      destination.pause(shortage);
+    } catch (const std::runtime_error& error) {
+      ++shared.measurements.errors;
+      logging::log_persistent_warning("cannot write to the archive; retrying",
+                                      {{"error", error.what()}});
+    }
+    std::this_thread::sleep_for(read_interval);
+  }
+  return false;
+}
 
 }  // namespace
 
@@ -487,11 +575,8 @@ void run_archiver(const Settings& settings,
                   const std::atomic<bool>& is_stopping) {
   const std::vector<HostPort>& endpoints = settings.source.endpoints;
   Shared shared{settings, measurements, is_stopping};
-  shared.survey();
-  shared.is_base_damaged =
-      shared.newest_base && !shared.writer.is_intact(shared.writer.files()[*shared.newest_base]);
   std::size_t attempts = 0;  // Since the archiver last followed the source.
-  for (std::size_t next = 0; !is_stopping; ++next) {
+  for (std::size_t next = 0; wait_for_destination(shared); ++next) {
     const HostPort& endpoint = endpoints[next % endpoints.size()];
     std::optional<Session> session;
     const auto report_failures = [&](const std::function<void()>& action) {
@@ -501,6 +586,8 @@ void run_archiver(const Settings& settings,
         shared.history_break = reason;
         ++measurements.gaps;
         logging::log_warning("beginning a new generation", {{"reason", reason.what()}});
+      } catch (const store::archive::NoRoom& shortage) {
+        shared.destination.pause(shortage);
       } catch (const std::runtime_error& error) {
         if (dynamic_cast<const OtherCluster*>(&error) != nullptr && attempts >= endpoints.size()) {
           throw;
@@ -524,6 +611,7 @@ void run_archiver(const Settings& settings,
     session.reset();
     std::this_thread::sleep_for(attempts > endpoints.size() ? read_interval : tick);
   }
+  store::archive::remove_archiver_state(settings.directory);
 }
 
 }  // namespace graftd::archive

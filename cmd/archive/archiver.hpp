@@ -1,8 +1,10 @@
 #pragma once
 
 #include "net/etcdclient/client.hpp"
+#include "store/archive/archiver_state.hpp"
 #include "store/archive/writer.hpp"
 
+#include <array>
 #include <atomic>
 #include <cstdint>
 #include <optional>
@@ -11,12 +13,17 @@
 // `graftd archive`: follows a graftd or an etcd as a client that only reads, and writes the files
 // that store/archive/archive.hpp describes.
 //
-//   command.cpp    the flags, the metrics, `status` and `verify`
-//   archiver.hpp   `run`: connections, the watch, and when to publish what
-//   base_job.hpp   saves and checks one base on another thread
+//   command.cpp      the flags, the metrics, `status` and `verify`
+//   archiver.hpp     `run`: connections, the watch, and when to publish a segment
+//   destination.hpp  the directory: its room, its checks, the delays, and when a base is due
+//   base_job.hpp     saves and checks one base on another thread
 //
 // Every failure ends the connection and takes the same way back: the next connection, to the next
 // endpoint, starts from what the files say. A crash is therefore no special case.
+//
+// A watch that catches up, and a snapshot, cost the source much more than the archiver. So neither
+// is requested unless the disk can take files, and each waits longer after every attempt that
+// published nothing. Connections that fail before that are retried promptly.
 
 namespace graftd::archive {
 
@@ -39,6 +46,8 @@ struct Measurements {
   std::atomic<std::uint64_t> bytes = 0;
   std::atomic<std::uint64_t> gaps = 0;
   std::atomic<std::uint64_t> errors = 0;
+  std::atomic<std::uint64_t> damage = 0;
+  std::array<std::atomic<bool>, store::archive::condition_names.size()> conditions{};
 };
 
 // Archives until `is_stopping` becomes true, and logs what goes wrong meanwhile. Throws

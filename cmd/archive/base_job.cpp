@@ -3,9 +3,12 @@
 #include "net/loop/clock.hpp"
 #include "store/archive/follower.hpp"
 #include "store/archive/state.hpp"
+#include "store/archive/verify.hpp"
 #include "store/etcd/snapshot_file.hpp"
 
 #include <fmt/core.h>
+
+#include <algorithm>
 
 namespace graftd::archive {
 
@@ -13,13 +16,34 @@ BaseJob::BaseJob(const store::archive::Writer& writer,
                  const etcdclient::Options& source,
                  const HostPort& endpoint,
                  Revision revision)
-    : file_(writer.create_base()),
+    : directory_(writer.path()),
+      reserve_bytes_(writer.reserve_bytes()),
+      file_(writer.create_base()),
       step_(std::async(std::launch::async, &BaseJob::download, this, source, endpoint, revision)) {}
 
 void BaseJob::throw_if_canceled() const {
   if (is_canceled_) {
     throw std::runtime_error("the base was canceled");
   }
+}
+
+// The snapshot can be larger than expected, and other programs can take the room meanwhile.
+void BaseJob::write(const etcdserverpb::SnapshotResponse& response) {
+  constexpr std::uint64_t measuring_interval_bytes = 1 << 20;
+  const std::uint64_t size = response.blob().size();
+  const std::uint64_t rest = size + std::min(response.remaining_bytes(), json_safe_limit);
+  if (base_.time == WallInstant{}) {
+    base_.time = net::wall_now();
+    snapshot_bytes_ = rest;
+  }
+  if (size > allowed_bytes_) {
+    if (store::archive::measure_disk(directory_).available_bytes < reserve_bytes_ + rest) {
+      throw std::runtime_error("the snapshot would not leave the disk's reserve free");
+    }
+    allowed_bytes_ = size + measuring_interval_bytes;
+  }
+  allowed_bytes_ -= size;
+  file_->write(response.blob());
 }
 
 void BaseJob::download(const etcdclient::Options& source,
@@ -35,10 +59,7 @@ void BaseJob::download(const etcdclient::Options& source,
       const auto message =
           connection.transport().receive(stream, Clock::now() + std::chrono::milliseconds(100));
       if (etcdserverpb::SnapshotResponse response; message && response.ParseFromString(*message)) {
-        if (base_.time == WallInstant{}) {
-          base_.time = net::wall_now();
-        }
-        file_->write(response.blob());
+        write(response);
         deadline = Clock::now() + silence_max;
       }
     }
@@ -48,6 +69,8 @@ void BaseJob::download(const etcdclient::Options& source,
       throw;
     }
   }
+  file_->sync();
+  store::archive::reread_from_disk(file_->flush());
   const store::InputFile input(file_->flush());
   const store::etcd::SnapshotFile snapshot(input.bytes(),
                                            store::etcd::SnapshotFile::Checksum::require);
@@ -62,18 +85,23 @@ void BaseJob::download(const etcdclient::Options& source,
 }
 
 // This also exercises, once per base, the code that a restore depends on.
-void BaseJob::compare(const std::string& directory) {
+void BaseJob::compare() {
   using store::archive::Archive;
   const auto check_cancellation = [this](std::size_t, std::size_t) { throw_if_canceled(); };
-  Archive archive(directory, check_cancellation);
+  Archive archive(directory_, check_cancellation);
   const store::archive::Span& span = archive.spans().back();
   if (span.bases.empty()) {
+    return;
+  }
+  const store::archive::Moment moment = moment_in(span, base_.to);
+  damage_ = find_damage(archive, moment, store::archive::Check::contents);
+  if (damage_) {
     return;
   }
   Archive snapshot(file_->flush(), check_cancellation);
   const Digest expected = digest_at(snapshot, snapshot.find({}));
   try {
-    if (digest_at(archive, moment_in(span, base_.to)) == expected) {
+    if (digest_at(archive, moment) == expected) {
       return;
     }
   } catch (const store::archive::ArchiveError& error) {
@@ -89,22 +117,19 @@ void BaseJob::compare(const std::string& directory) {
       true);
 }
 
-bool BaseJob::advance(store::archive::Writer& writer,
-                      Revision published,
-                      std::uint64_t users_version) {
+bool BaseJob::advance(Revision published) {
   if (step_.valid()) {
     if (step_.wait_for(Duration(0)) != std::future_status::ready) {
       return false;
     }
     step_.get();
     if (is_downloaded_) {
-      writer.add_base(*file_, base_, users_version);
       return true;
     }
     is_downloaded_ = true;
   }
   if (published >= base_.to) {
-    step_ = std::async(std::launch::async, &BaseJob::compare, this, writer.path());
+    step_ = std::async(std::launch::async, &BaseJob::compare, this);
   }
   return false;
 }

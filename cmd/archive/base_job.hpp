@@ -7,6 +7,7 @@
 #include <future>
 #include <memory>
 #include <optional>
+#include <string>
 
 namespace graftd::archive {
 
@@ -35,16 +36,33 @@ class BaseJob {
     return step_.valid() ? std::nullopt : std::optional(base_.to);
   }
 
-  // Continues the job without waiting, and returns true once it has published the base. Throws
+  // Continues the job without waiting, and returns true once the base is ready. Throws
   // store::archive::HistoryBreak if the comparison fails, and otherwise std::runtime_error.
-  bool advance(store::archive::Writer& writer, Revision published, std::uint64_t users_version);
+  bool advance(Revision published);
+
+  // Returns the size that the source has announced, or 0 before that.
+  std::uint64_t snapshot_bytes() const { return snapshot_bytes_; }
+
+  // Returns the damage in the archive that has prevented the comparison, if any. Requires, like
+  // publish(): the base is ready.
+  const std::optional<std::string>& damage() const { return damage_; }
+
+  void publish(store::archive::Writer& writer, std::uint64_t users_version) {
+    writer.add_base(*file_, base_, users_version);
+  }
 
  private:
   void download(const etcdclient::Options& source, const HostPort& endpoint, Revision revision);
-  void compare(const std::string& directory);
+  void write(const etcdserverpb::SnapshotResponse& response);
+  void compare();
   void throw_if_canceled() const;
 
+  const std::string directory_;
+  const std::uint64_t reserve_bytes_;
   std::unique_ptr<store::PrivateFileWriter> file_;
+  std::atomic<std::uint64_t> snapshot_bytes_ = 0;
+  std::uint64_t allowed_bytes_ = 0;  // What may be written before the disk is measured again.
+  std::optional<std::string> damage_;
   store::archive::ArchiveFile base_{.is_base = true};
   bool is_downloaded_ = false;
   std::atomic<bool> is_canceled_ = false;

@@ -16,6 +16,7 @@
 #include "net/metrics/process.hpp"
 #include "net/metrics/text.hpp"
 #include "store/archive/verify.hpp"
+#include "viz/archive/health.hpp"
 #include "viz/archive/reader.hpp"
 
 #include <boost/asio/executor_work_guard.hpp>
@@ -31,8 +32,6 @@
 
 namespace graftd::archive {
 namespace {
-
-using store::archive::Span;
 
 const std::string& directory_operand(const cli::Invocation& invocation) {
   if (invocation.operands.size() != 1) {
@@ -81,6 +80,14 @@ http::Response render_metrics(const Measurements& values, const metrics::Process
   out.gauge("graftd_archive_bytes", "Size of the archive.", values.bytes.load());
   out.counter("graftd_archive_gaps_total", "Breaks in the history.", values.gaps.load());
   out.counter("graftd_archive_errors_total", "Failed connections and bases.", values.errors.load());
+  out.counter("graftd_archive_damage_total",
+              "Times that damaged or missing files were found.",
+              values.damage.load());
+  out.gauge("graftd_archive_condition", "1 while the archiver is in this condition, or else 0.");
+  for (std::size_t i = 0; i < values.conditions.size(); ++i) {
+    out.sample({{"condition", store::archive::condition_names[i]}},
+               std::uint64_t{values.conditions[i].load()});
+  }
   process.add_to(out);
   return std::move(out).to_response();
 }
@@ -182,6 +189,15 @@ void declare_run_flags(cli::Command& command, RunFlags& flags) {
             return cli::parse_size(flag, text, std::uint64_t{1} << 50, 1 << 20);
           })
       .placeholder("SIZE");
+  command
+      .option("disk-reserve",
+              settings.retention.reserve_bytes,
+              "leave this much of the disk free (default: a tenth, within 512MiB and 4GiB, but at "
+              "most half)",
+              [](const std::string& flag, const std::string& text) {
+                return std::optional(cli::parse_size(flag, text, std::uint64_t{1} << 50, 1 << 20));
+              })
+      .placeholder("SIZE");
   declare_duration("interval", settings.interval, "write a segment this often (default 10s)");
   declare_duration("base-interval", settings.base_interval, "save a base this often (default 24h)");
   command
@@ -206,13 +222,9 @@ void declare_run_flags(cli::Command& command, RunFlags& flags) {
 // ---- status and verify ----
 
 struct StatusFlags {
-  Duration lag_max = std::chrono::minutes(1);
+  Duration lag_max = viz::archive::default_lag_max;
   bool json = false;
 };
-
-std::string format_age(Duration age) {
-  return format_duration(std::chrono::round<std::chrono::seconds>(std::chrono::abs(age)));
-}
 
 std::string format_spans(const boost::json::array& spans) {
   std::vector<cli::Row> rows = {{"GENERATION", "FROM", "TO", "REVISIONS", "BASES"}};
@@ -240,14 +252,19 @@ int print_report(const cli::Streams& streams,
                  bool is_json,
                  boost::json::object report,
                  const std::vector<std::string>& problems,
+                 const std::vector<std::string>& warnings,
                  const std::string& verdict) {
   if (is_json) {
     report["problems"] = boost::json::value_from(problems);
+    report["warnings"] = boost::json::value_from(warnings);
     streams.out << net::to_json_text(report) << "\n";
   } else {
     streams.out << format_spans(report["spans"].as_array()) << (problems.empty() ? verdict : "");
     for (const std::string& problem : problems) {
       streams.out << "Problem: " << problem << ".\n";
+    }
+    for (const std::string& warning : warnings) {
+      streams.out << "Warning: " << warning << ".\n";
     }
   }
   return problems.empty() ? 0 : 1;
@@ -255,22 +272,8 @@ int print_report(const cli::Streams& streams,
 
 int status(const StatusFlags& flags, const cli::Invocation& invocation) {
   store::archive::Archive archive(directory_operand(invocation));
-  const Span& last = archive.spans().back();
-  const Duration lag = net::wall_now() - last.back().time;
-  std::vector<std::string> problems;
-  if (last.bases.empty()) {
-    problems.emplace_back(
-        "the newest changes have no base yet; if that lasts, see the archiver's log");
-  }
-  if (lag > flags.lag_max) {
-    problems.push_back(
-        fmt::format("the archive is stale, because it ends {} ago; check that the archiver runs, "
-                    "and see its log",
-                    format_age(lag)));
-  } else if (lag < -flags.lag_max) {
-    problems.push_back(
-        fmt::format("the archive ends {} in the future; check the clocks", format_age(lag)));
-  }
+  const viz::archive::Health health =
+      viz::archive::check_health(archive, net::wall_now(), flags.lag_max);
   std::uint64_t bytes = 0;
   for (const store::archive::ArchiveFile& file : archive.files()) {
     std::error_code has_expired;
@@ -280,11 +283,12 @@ int status(const StatusFlags& flags, const cli::Invocation& invocation) {
   return print_report(invocation.streams,
                       flags.json,
                       {{"spans", viz::archive::spans_json(archive)},
-                       {"lag_s", std::chrono::duration<double>(lag).count()},
+                       {"lag_s", std::chrono::duration<double>(health.lag).count()},
                        {"bytes", bytes}},
-                      problems,
+                      health.problems,
+                      health.warnings,
                       fmt::format("The archive is current: it ends {} ago, and has {}.\n",
-                                  format_age(lag),
+                                  describe_duration(health.lag),
                                   cli::format_bytes(bytes)));
 }
 
@@ -301,6 +305,7 @@ int verify(bool is_json, const cli::Invocation& invocation) {
       is_json,
       {{"spans", viz::archive::spans_json(archive)}, {"files", archive.files().size()}},
       problems,
+      {},
       fmt::format("All {} files are intact. The last one is from {}.\n",
                   archive.files().size(),
                   format_rfc3339_us(archive.files().back().time)));
@@ -339,7 +344,9 @@ void add_archive_command(cli::Command& graftd) {
       {.name = "status",
        .operands = "DIR",
        .summary = "show what can be restored, the gaps and the lag",
-       .description = "The exit code is 1 if the archive is stale, or lacks a base.",
+       .description =
+           "The exit code is 1 if the archive is stale or paused, or if a file that the latest "
+           "restore needs is missing, has the wrong size, or is known to be damaged.",
        .examples = "graftd archive status archive"});
   StatusFlags& flags = status_command.make_state<StatusFlags>();
   status_command

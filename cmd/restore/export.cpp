@@ -217,6 +217,7 @@ int export_archive(const ExportFlags& flags, const cli::Invocation& invocation) 
   const std::uint64_t bump = unused.value - moment.revision.value +
                              (unused.value - highest.to.value < margin ? margin : 0);
   const std::string time = format_rfc3339_us(moment.time);
+  const std::string users_time = format_rfc3339_us(moment.base->time);
   std::cerr << (moment.caveat.empty() ? "" : "graftd export: " + moment.caveat + "\n");
   if (flags.at.is_latest() && archive.spans().size() > 1) {
     std::cerr << fmt::format(
@@ -229,10 +230,19 @@ int export_archive(const ExportFlags& flags, const cli::Invocation& invocation) 
     std::cout << boost::json::object{{"revision", moment.revision.value},
                                      {"time", time},
                                      {"keys", keys},
+                                     {"users_time", users_time},
                                      {"bump_revision", bump},
                                      {"caveat", moment.caveat}}
               << "\n";
     return 0;
+  }
+  std::string origin;
+  if (!archive.is_backup()) {
+    if (flags.at.is_latest()) {
+      origin = fmt::format(" The archive ends there, at {}.", time);
+    }
+    origin +=
+        fmt::format("\nIts users and roles are from {}, when its base was saved.", users_time);
   }
   std::cout << fmt::format(
       "Exported {0} {1} at revision {2} to {3}.{4}\n"
@@ -249,8 +259,7 @@ int export_archive(const ExportFlags& flags, const cli::Invocation& invocation) 
       keys == 1 ? "key" : "keys",
       moment.revision.value,
       cli::shell_quote(file),
-      flags.at.is_latest() && !archive.is_backup() ? " The archive ends there, at " + time + "."
-                                                   : "",
+      origin,
       bump);
   return 0;
 }

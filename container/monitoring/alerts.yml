@@ -136,3 +136,22 @@ groups:
         annotations:
           summary: 'the archive of {{ $labels.instance }} lacks the latest changes or a recent base'
           runbook: docs/operations/monitoring.md#graftdarchivestale
+
+      - alert: GraftdArchiveLacksRoom
+        expr: max by (instance, condition) (graftd_archive_condition{condition!="damaged"}) == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: 'the archive of {{ $labels.instance }} lacks room on its disk: {{ $labels.condition }}'
+          runbook: docs/operations/monitoring.md#graftdarchivelacksroom
+
+      # increase() misses the damage that a new archiver finds before its first scrape.
+      - alert: GraftdArchiveDamaged
+        expr: >-
+          max by (instance) (increase(graftd_archive_damage_total[1h]) > 0
+          or graftd_archive_damage_total > 0 and time() - process_start_time_seconds < 3600
+          or graftd_archive_condition{condition="damaged"} == 1)
+        labels: {severity: warning}
+        annotations:
+          summary: 'the archive of {{ $labels.instance }} has damaged or missing files'
+          runbook: docs/operations/monitoring.md#graftdarchivedamaged

@@ -172,3 +172,35 @@ tests:
             exp_annotations:
               summary: 'the archive of never-started lacks the latest changes or a recent base'
               runbook: docs/operations/monitoring.md#graftdarchivestale
+
+  - name: an archiver's lack of room and its damage are reported, even damage that it found at its start
+    interval: 1m
+    input_series:
+      - series: graftd_archive_condition{instance="a", condition="paused"}
+        values: '0x100'
+      - series: graftd_archive_condition{instance="a", condition="history_shortened"}
+        values: '1x100'
+      - series: graftd_archive_damage_total{instance="a"}
+        values: '1x80 2x20'
+      - series: process_start_time_seconds{instance="a"}
+        values: '0x100'
+    alert_rule_test:
+      - eval_time: 5m
+        alertname: GraftdArchiveLacksRoom
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a, condition: history_shortened}
+            exp_annotations:
+              summary: 'the archive of a lacks room on its disk: history_shortened'
+              runbook: docs/operations/monitoring.md#graftdarchivelacksroom
+      - eval_time: 5m
+        alertname: GraftdArchiveDamaged
+        exp_alerts: &damaged
+          - exp_labels: {severity: warning, instance: a}
+            exp_annotations:
+              summary: 'the archive of a has damaged or missing files'
+              runbook: docs/operations/monitoring.md#graftdarchivedamaged
+      - eval_time: 70m
+        alertname: GraftdArchiveDamaged
+      - eval_time: 90m
+        alertname: GraftdArchiveDamaged
+        exp_alerts: *damaged

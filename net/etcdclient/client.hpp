@@ -14,6 +14,7 @@
 // is named without its package, as in "KV/Range". Nothing here is thread-safe.
 //
 //   client.hpp  connections, logins and failover
+//   scan.hpp    reads a range of any size in pages
 //   watch.hpp   a watch whose responses may be larger than the memory
 
 namespace graftd::etcdclient {

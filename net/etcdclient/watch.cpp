@@ -8,6 +8,7 @@ namespace graftd::etcdclient {
 namespace {
 
 constexpr std::size_t event_bytes_max = 64 << 20;
+constexpr std::size_t other_fields_bytes_max = 64 << 10;
 
 pb::WatchRequest to_watch_request(const pb::WatchCreateRequest& create) {
   pb::WatchRequest request;
@@ -46,6 +47,7 @@ std::optional<pb::Event> Watch::parse_event() {
       return event;
     }
     require_valid(response_.MergeFromString(std::string(field)));
+    require_valid(response_.ByteSizeLong() <= other_fields_bytes_max);
   }
 }
 

@@ -2,6 +2,7 @@
 
 #include "core/json_writer.hpp"
 #include "core/time_format.hpp"
+#include "store/archive/archiver_state.hpp"
 #include "store/archive/state.hpp"
 
 #include <fmt/core.h>
@@ -45,6 +46,16 @@ Moment moment_in(const Span& span, Revision revision, std::optional<WallInstant>
   return moment;
 }
 
+std::vector<const ArchiveFile*> files_of(const Moment& moment) {
+  std::vector<const ArchiveFile*> files = {moment.base};
+  for (const ArchiveFile* file : moment.span->segments) {
+    if (std::max(file->from, moment.base->to) < std::min(file->to, moment.revision)) {
+      files.push_back(file);
+    }
+  }
+  return files;
+}
+
 template <class Action>
 decltype(auto) Archive::checked(const ArchiveFile& file, const Action& action) {
   try {
@@ -80,6 +91,11 @@ Archive::Archive(std::string path, Progress progress)
   if (std::error_code ignored; std::filesystem::is_directory(path_, ignored)) {
     files_ = list_files(path_);
     if (files_.empty()) {
+      if (const ArchiverState state = load_archiver_state(path_);
+          state.conditions.contains(Condition::paused)) {
+        throw ArchiveError(
+            fmt::format("{} is still empty: {}", path_, state.conditions.at(Condition::paused)));
+      }
       throw ArchiveError(fmt::format(
           "{} is not an archive, or is still empty; give the directory of `graftd archive run`",
           path_));

@@ -31,13 +31,15 @@
 //   * A reader returns exactly the requested state or an error, and never an older state.
 //   * Readers hold keys in memory, but no values.
 //
-//   catalog.hpp   file names, and the spans that they form
-//   segment.hpp   the format of a segment
-//   archive.hpp   finds a moment, and reads changes and values
-//   state.hpp     the keys at a moment, and their export as a snapshot
-//   verify.hpp    checks all files
-//   follower.hpp  decides whether a watch continues a generation; it has no I/O
-//   writer.hpp    publishes files, and removes the expired ones
+//   catalog.hpp         file names, and the spans that they form
+//   segment.hpp         the format of a segment
+//   archive.hpp         finds a moment, and reads changes and values
+//   state.hpp           the keys at a moment, and their export as a snapshot
+//   verify.hpp          checks all files, or those of the latest moment
+//   follower.hpp        decides whether a watch continues a generation; it has no I/O
+//   writer.hpp          publishes files, and removes the oldest ones
+//   disk_space.hpp      the reserve, and who is filling the disk
+//   archiver_state.hpp  the delays and conditions of the running archiver
 //
 // Left out: encryption, filters, the merging of segments, and a client for object storage.
 
@@ -64,6 +66,9 @@ struct Moment {
 // Returns the state at `revision` in `span`. With `time`, avoids a base that was taken later.
 // Requires: span.has_state(revision).
 Moment moment_in(const Span& span, Revision revision, std::optional<WallInstant> time = {});
+
+// Returns the files from which the state of `moment` is built: its base, and then segments.
+std::vector<const ArchiveFile*> files_of(const Moment& moment);
 
 // Reads an archive as it was when this object was created, or a backup. The methods throw
 // ArchiveError, which names a file that is damaged. Not thread-safe.

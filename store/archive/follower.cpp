@@ -12,11 +12,6 @@ namespace {
 constexpr std::uint64_t overlap_revisions = 100;
 constexpr std::size_t waiting_reads_max = 1000;
 
-[[noreturn]] void throw_no_overlap() {
-  throw HistoryBreak(
-      "the source and the archive had no history in common by which to rule out a restore");
-}
-
 [[noreturn]] void throw_lower_revision(Revision source, Revision archived) {
   throw HistoryBreak(
       fmt::format("the source went back from revision {} to {}, so it was restored "
@@ -53,10 +48,8 @@ Follower::Follower(Tail tail, Revision revision)
   if (revision < tail_.revision) {
     throw_lower_revision(revision, tail_.revision);
   }
-  if (tail_.digests.empty()) {
-    throw_no_overlap();
-  }
-  next_ = tail_.digests.begin()->first;
+  needs_comparison_ = tail_.digests.empty();
+  next_ = needs_comparison_ ? tail_.revision.next() : tail_.digests.begin()->first;
   ignored_ = next_.prev();
 }
 
@@ -68,17 +61,34 @@ void Follower::on_compacted(Revision revision) {
         tail_.revision.value));
   }
   if (revision == tail_.revision && !is_verified()) {
-    throw_no_overlap();
+    needs_comparison_ = true;
   }
+  repeated_.reset();
   partial_.clear();
+  partial_bytes_ = 0;
   ignored_ = std::max(revision, next_.prev());
   next_ = ignored_.next();
   tail_.digests.erase(tail_.digests.begin(), tail_.digests.lower_bound(next_));
 }
 
+void Follower::on_comparison(bool is_equal) {
+  if (!is_equal) {
+    throw HistoryBreak(
+        fmt::format("the source's keys at revision {} differ from the archived ones, so it was "
+                    "restored or wiped",
+                    tail_.revision.value));
+  }
+  needs_comparison_ = false;
+  settle_reads();
+}
+
+std::size_t Follower::change_bytes(std::string_view key, std::size_t value_bytes) {
+  return sizeof(Change) + sizeof(std::string) + key.size() + value_bytes;
+}
+
 void Follower::on_change(Change change, std::string_view value, WallInstant now) {
   const Revision revision = change.version.revision;
-  if (revision == ignored_ && next_ == ignored_.next() && partial_.empty()) {
+  if (revision == ignored_ && next_ == ignored_.next() && partial_.empty() && !repeated_) {
     return;
   }
   if (revision != next_) {
@@ -87,6 +97,11 @@ void Follower::on_change(Change change, std::string_view value, WallInstant now)
   if (revision != next_) {
     throw HistoryBreak(fmt::format(
         "the source sent revision {} instead of revision {}", revision.value, next_.value));
+  }
+  if (!is_verified()) {
+    const Digest digest = digest_of_change(change.key, change.version, value);
+    repeated_ = Digest{repeated_.value_or(Digest{}).value + digest.value};
+    return;
   }
   const WallInstant stamped = change.stamp.time;
   if (!partial_.empty()) {
@@ -97,42 +112,48 @@ void Follower::on_change(Change change, std::string_view value, WallInstant now)
     change.not_before =
         revision <= late_ || now - read_time_ > delay_max ? read_time_ : WallInstant{};
   }
+  partial_bytes_ += change_bytes(change.key, value.size());
   partial_.emplace_back(std::move(change), value);
 }
 
 void Follower::on_response_end() { end_revision(); }
 
 void Follower::end_revision() {
-  if (partial_.empty()) {
+  if (repeated_) {
+    end_repeated_revision();
+  } else if (!partial_.empty()) {
+    end_new_revision();
+  } else {
     return;
   }
-  if (is_verified()) {
-    const Change& first = partial_.front().first;
-    if (first.stamp.time - read_time_ <= delay_max && first.not_before == WallInstant{}) {
-      tail_.time = std::max(tail_.time, first.stamp.time);
-    }
-    for (auto& [change, value] : partial_) {
-      batch_bytes_ += sizeof(Change) + change.key.size() + value.size();
-      batch_.values += value;
-      batch_.changes.push_back(std::move(change));
-    }
-    tail_.revision = next_;
-  } else {
-    Digest sum;
-    for (const auto& [change, value] : partial_) {
-      sum.value += digest_of_change(change.key, change.version, value).value;
-    }
-    if (const auto archived = tail_.digests.find(next_);
-        archived == tail_.digests.end() || archived->second != sum) {
-      throw HistoryBreak(fmt::format(
-          "the source's revision {} differs from the archived one, so it was restored or wiped",
-          next_.value));
-    }
-    tail_.digests.erase(next_);
-  }
-  partial_.clear();
   next_ = next_.next();
   settle_reads();
+}
+
+void Follower::end_repeated_revision() {
+  const auto archived = tail_.digests.find(next_);
+  if (archived == tail_.digests.end() || archived->second != repeated_) {
+    throw HistoryBreak(fmt::format(
+        "the source's revision {} differs from the archived one, so it was restored or wiped",
+        next_.value));
+  }
+  tail_.digests.erase(archived);
+  repeated_.reset();
+}
+
+void Follower::end_new_revision() {
+  const Change& first = partial_.front().first;
+  if (first.stamp.time - read_time_ <= delay_max && first.not_before == WallInstant{}) {
+    tail_.time = std::max(tail_.time, first.stamp.time);
+  }
+  for (auto& [change, value] : partial_) {
+    batch_.values += value;
+    batch_.changes.push_back(std::move(change));
+  }
+  batch_bytes_ += partial_bytes_;
+  partial_.clear();
+  partial_bytes_ = 0;
+  tail_.revision = next_;
 }
 
 // Behind a proxy, the source can be restored without the connection being closed.

@@ -4,6 +4,7 @@
 
 #include <deque>
 #include <map>
+#include <optional>
 #include <stdexcept>
 #include <string>
 #include <string_view>
@@ -37,7 +38,7 @@ Tail read_tail(Archive& archive);
 // A restored etcd has the same cluster ID and term as before, and resumes a watch without an error.
 // So each watch starts before the end of the archive, and must deliver the same revisions again. A
 // compaction can remove part of the revision at which it is made, so the first revision of a watch
-// is always ignored.
+// is always ignored. If a quiet source has compacted all others, its keys are compared instead.
 //
 // Silence proves nothing, because a member without a quorum is silent too. Only a linearizable
 // read, or a change that arrives promptly after one, advances the time up to which the archive is
@@ -59,6 +60,13 @@ class Follower {
   // caller starts another watch.
   void on_compacted(Revision revision);
 
+  // Returns true if the caller must compare the source's keys at revision() with the archived ones,
+  // and call on_comparison() before it starts the watch.
+  bool needs_comparison() const { return needs_comparison_; }
+
+  // Handles the result of that comparison.
+  void on_comparison(bool is_equal);
+
   // Handles the next event of the watch. `change.stamp` is the source's, if it has sent one. A
   // stamp's time is used only if it is within clock_tolerance of what the archiver has observed.
   void on_change(Change change, std::string_view value, WallInstant now);
@@ -76,7 +84,7 @@ class Follower {
   WallInstant time() const { return tail_.time; }
 
   // Returns true once the source has proved that it continues the generation.
-  bool is_verified() const { return tail_.digests.empty(); }
+  bool is_verified() const { return tail_.digests.empty() && !needs_comparison_; }
 
   // Returns true if a read has shown a revision that the watch has not delivered.
   bool is_behind() const { return !reads_.empty(); }
@@ -84,19 +92,30 @@ class Follower {
   // Returns the approximate memory of what take() would return, in bytes.
   std::size_t batch_bytes() const { return batch_bytes_; }
 
+  // Returns the approximate memory of the unfinished revision, in bytes.
+  std::size_t partial_bytes() const { return partial_bytes_; }
+
+  // Returns what those two functions count for one change.
+  static std::size_t change_bytes(std::string_view key, std::size_t value_bytes);
+
   // Returns the complete revisions since the previous call.
   Batch take();
 
  private:
   void end_revision();
+  void end_repeated_revision();
+  void end_new_revision();
   void settle_reads();
 
   Tail tail_;         // Its digests are those that the watch has yet to repeat.
   Revision ignored_;  // The first revision of the watch.
   Revision late_;     // The revisions up to this one were made before the connection.
   Revision next_;     // The revision that the watch is delivering, or must deliver next.
-  std::vector<std::pair<Change, std::string>> partial_;  // The changes of next_, with their values.
-  std::deque<std::pair<Revision, WallInstant>> reads_;   // Those that are ahead of the watch.
+  bool needs_comparison_ = false;
+  std::optional<Digest> repeated_;  // The sum of the changes of next_, if the archive has it.
+  std::deque<std::pair<Change, std::string>> partial_;  // Otherwise its changes and their values.
+  std::size_t partial_bytes_ = 0;
+  std::deque<std::pair<Revision, WallInstant>> reads_;  // Those that are ahead of the watch.
   WallInstant read_time_;  // The revisions after revision() were made after this time.
   Batch batch_;
   std::size_t batch_bytes_ = 0;

@@ -96,12 +96,7 @@ State read_state(Archive& archive,
                  const Moment& moment,
                  const std::function<bool(std::string_view key)>& selects,
                  bool with_deleted) {
-  std::vector<const ArchiveFile*> files = {moment.base};
-  for (const ArchiveFile* file : moment.span->segments) {
-    if (std::max(file->from, moment.base->to) < std::min(file->to, moment.revision)) {
-      files.push_back(file);
-    }
-  }
+  const std::vector<const ArchiveFile*> files = files_of(moment);
   State state;
   std::string previous_hash;
   for (const ArchiveFile* const& file : files) {

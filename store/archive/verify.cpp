@@ -1,13 +1,20 @@
 #include "store/archive/verify.hpp"
 
 #include "store/archive/state.hpp"
+#include "store/data_directory.hpp"
 
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <cerrno>
+#include <fcntl.h>
+#include <system_error>
+#include <unistd.h>
 
 namespace graftd::store::archive {
 namespace {
+
+constexpr std::size_t checksum_bytes = 32;  // At the end of a base.
 
 // Returns the number of the oldest file that should exist, according to the newest intact segment.
 std::uint64_t read_oldest_number(Archive& archive) {
@@ -53,7 +60,81 @@ std::vector<std::string> find_missing_files(Archive& archive) {
   return problems;
 }
 
+void check_base_size(const Archive& archive, const ArchiveFile& base) {
+  try {
+    const InputFile input(archive.path_of(base));
+    const std::uint64_t expected = etcd::BoltFile(input.bytes()).size() + checksum_bytes;
+    if (input.bytes().size() != expected) {
+      archive.throw_damage(
+          base, fmt::format("it has {} bytes instead of {}", input.bytes().size(), expected));
+    }
+  } catch (const etcd::CorruptFileError&) {
+    archive.throw_damage(base, "it is truncated, or does not begin like a snapshot");
+  }
+}
+
+bool matches_checksum(const std::string& base_path) {
+  const InputFile input(base_path);
+  const std::string_view bytes = input.bytes();
+  return bytes.ends_with(sha256_of(bytes.substr(0, bytes.size() - checksum_bytes)));
+}
+
+void check_file(Archive& archive, const ArchiveFile& file, Check check) {
+  const std::string path = archive.path_of(file);
+  if (check == Check::contents) {
+    reread_from_disk(path);
+  }
+  if (!file.is_base) {
+    archive.segment(file, check == Check::contents);
+    return;
+  }
+  check_base_size(archive, file);
+  if (check == Check::contents && !matches_checksum(path)) {
+    archive.throw_damage(file, "it does not match its checksum");
+  }
+}
+
 }  // namespace
+
+void reread_from_disk(const std::string& path) {
+  const auto throw_error = [&] {
+    throw ArchiveError(
+        fmt::format("cannot read {}: {}", path, std::generic_category().message(errno)));
+  };
+  const FileDescriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!file) {
+    throw_error();
+  }
+  ::posix_fadvise(file.get(), 0, 0, POSIX_FADV_DONTNEED);
+  std::vector<char> buffer(64 << 10);
+  while (const ssize_t count = ::read(file.get(), buffer.data(), buffer.size())) {
+    if (count < 0 && errno != EINTR) {
+      throw_error();
+    }
+  }
+}
+
+bool is_intact_base(const std::string& path) {
+  try {
+    reread_from_disk(path);
+    return matches_checksum(path);
+  } catch (const std::runtime_error&) {
+    return false;
+  }
+}
+
+std::optional<std::string> find_damage(Archive& archive, const Moment& moment, Check check) {
+  const std::vector<const ArchiveFile*> files = files_of(moment);
+  for (std::size_t i = 0; i < files.size(); ++i) {
+    archive.report_progress(i, files.size());
+    try {
+      check_file(archive, *files[i], check);
+    } catch (const std::runtime_error& error) {
+      return error.what();
+    }
+  }
+  return std::nullopt;
+}
 
 std::vector<std::string> verify(Archive& archive) {
   std::vector<std::string> problems = find_missing_files(archive);

@@ -1,11 +1,18 @@
 #include "store/archive/writer.hpp"
 
+#include "store/archive/verify.hpp"
 #include "store/input_file.hpp"
 
+#include <fmt/core.h>
+
 #include <algorithm>
+#include <cerrno>
+#include <fcntl.h>
 #include <filesystem>
 #include <numeric>
 #include <random>
+#include <system_error>
+#include <unistd.h>
 
 namespace graftd::store::archive {
 namespace {
@@ -42,18 +49,28 @@ std::vector<Duration> ages_of(std::span<const ArchiveFile> files, Duration step_
   return ages;
 }
 
+// Returns the header of `segment`, but with the previous_hash for the segment after it.
+SegmentHeader header_after(const Segment& segment, const ArchiveFile& file) {
+  SegmentHeader header = segment.header();
+  if (file.from < file.to) {
+    header.previous_hash = segment.hash();
+  }
+  return header;
+}
+
 }  // namespace
 
 Cut find_cut(std::span<const ArchiveFile> files,
              std::span<const std::uint64_t> sizes,
-             const Retention& retention) {
+             const Retention& retention,
+             const std::set<std::uint64_t>& damaged) {
   const std::vector<Duration> ages = ages_of(files, retention.step_max);
   Cut cut;
   std::uint64_t bytes = std::reduce(sizes.begin(), sizes.end());
   for (std::size_t position = 0; position < files.size(); ++position) {
     const ArchiveFile& base = files[position];
     const std::size_t needed = base.is_base ? first_needed(files, position) : 0;
-    if (needed <= cut.expired) {
+    if (needed <= cut.expired || damaged.contains(base.number)) {
       continue;
     }
     const bool ends_generation = files[needed - 1].generation != base.generation;
@@ -70,9 +87,12 @@ Cut find_cut(std::span<const ArchiveFile> files,
   return cut;
 }
 
-Writer::Writer(const std::string& path, Retention retention)
+Writer::Writer(const std::string& path,
+               Retention retention,
+               std::function<void(Removal)> on_removal)
     : directory_(path),
       retention_(retention),
+      on_removal_(std::move(on_removal)),
       random_(std::uint64_t{std::random_device()()} << 32U) {
   if (is_generation_name(std::filesystem::canonical(path).filename().string())) {
     throw ArchiveError(path + " is one generation of an archive; give the directory above it");
@@ -83,11 +103,14 @@ Writer::Writer(const std::string& path, Retention retention)
     }
     for (const auto& entry : std::filesystem::directory_iterator(directory_.path_of(generation))) {
       if (entry.path().extension() == PrivateFileWriter::temporary_suffix) {
-        std::filesystem::remove(entry);
+        std::error_code ignored;  // The archiver outlasts a disk that is read-only.
+        std::filesystem::remove(entry, ignored);
       }
     }
   }
   reload();
+  disk_ = measure_disk(path);
+  others_.emplace(disk_, disk_bytes(), reserve_bytes());
 }
 
 // If a segment is damaged, read_tail() fails too, and the next generation needs no previous hash.
@@ -104,11 +127,7 @@ void Writer::reload() {
     try {
       if (!file->is_base) {
         const InputFile input(directory_.path_of(file->name()));
-        const Segment segment(input.bytes(), *file);
-        header_ = segment.header();
-        if (file->from < file->to) {
-          header_.previous_hash = segment.hash();
-        }
+        header_ = header_after(Segment(input.bytes(), *file), *file);
         return;
       }
     } catch (const std::runtime_error&) {  // An older segment still knows the cluster.
@@ -120,58 +139,87 @@ std::uint64_t Writer::bytes(std::size_t first) const {
   return std::reduce(sizes_.begin() + static_cast<std::ptrdiff_t>(first), sizes_.end());
 }
 
-void Writer::begin_generation(SegmentHeader header, Revision revision, WallInstant time) {
+std::uint64_t Writer::disk_bytes(std::size_t first) const {
+  std::uint64_t sum = 0;
+  for (const std::uint64_t size : std::span(sizes_).subspan(first)) {
+    sum += allocated_bytes(size);
+  }
+  return sum;
+}
+
+std::uint64_t Writer::reserve_bytes() const {
+  return retention_.reserve_bytes.value_or(default_reserve(disk_.capacity_bytes));
+}
+
+std::uint64_t Writer::room_bytes() const {
+  return excess(disk_bytes() + measure_disk(path()).available_bytes, reserve_bytes());
+}
+
+void Writer::check_writable() const {
+  const std::string directory =
+      files_.empty() ? path() : directory_.path_of(files_.back().generation);
+  if (::faccessat(AT_FDCWD, directory.c_str(), W_OK, AT_EACCESS) != 0) {
+    throw std::system_error(errno, std::generic_category(), "cannot write " + directory);
+  }
+}
+
+void Writer::begin_generation(const SegmentHeader& header, Revision revision, WallInstant time) {
   const std::string generation =
       next_generation(files_.empty() ? "" : files_.back().generation, random_);
-  publish({.generation = generation, .from = revision, .to = revision, .time = time},
-          std::move(header),
-          {});
+  publish({.generation = generation, .from = revision, .to = revision, .time = time}, header, {});
+}
+
+const ArchiveFile* Writer::last_segment() const {
+  const auto last = std::find_if(
+      files_.rbegin(), files_.rend(), [](const ArchiveFile& file) { return !file.is_base; });
+  return last != files_.rend() && last->generation == files_.back().generation ? &*last : nullptr;
+}
+
+SegmentHeader Writer::next_header() const {
+  return {.previous_hash = header_.previous_hash,
+          .cluster_id = header_.cluster_id,
+          .users_version = header_.users_version};
 }
 
 void Writer::add_segment(const Batch& batch, WallInstant time) {
-  const ArchiveFile& last = *std::find_if(
-      files_.rbegin(), files_.rend(), [](const ArchiveFile& file) { return !file.is_base; });
-  const ArchiveFile file{
-      .generation = last.generation,
-      .from = last.to,
-      .to = batch.changes.empty() ? last.to : batch.changes.back().version.revision,
-      .time = time};
-  publish(file,
-          {.previous_hash = header_.previous_hash,
-           .cluster_id = header_.cluster_id,
-           .users_version = header_.users_version},
+  const ArchiveFile& last = *last_segment();
+  const Revision to = batch.changes.empty() ? last.to : batch.changes.back().version.revision;
+  publish({.generation = last.generation, .from = last.to, .to = to, .time = time},
+          next_header(),
           batch);
 }
 
-// The segment announces the removal, so that `verify` can tell it from a loss after a crash. On a
-// full disk, the removal must come first.
-void Writer::publish(const ArchiveFile& file, SegmentHeader header, const Batch& batch) {
-  const std::size_t expired = count_expired();
-  header.oldest_number = expired > 0 ? files_[expired].number : header_.oldest_number;
-  try {
-    write_segment(file, header, batch);
-  } catch (const std::runtime_error&) {
-    if (expired == 0) {
-      throw;
-    }
-    remove_oldest(expired);
-    return write_segment(file, header, batch);
+void Writer::publish(ArchiveFile file, const SegmentHeader& header, const Batch& batch) {
+  std::string bytes = encode(file, header, batch);
+  measure();
+  if (missing_bytes(bytes.size()) > 0) {
+    make_room(bytes.size());
+    bytes = encode(file, header, batch);  // A removal has taken its number.
   }
-  remove_oldest(expired);
+  write_segment(file, bytes);
 }
 
-void Writer::write_segment(ArchiveFile file, SegmentHeader header, const Batch& batch) {
-  const DataDirectory created(directory_.path_of(file.generation));
+// Also gives `file` the next number.
+std::string Writer::encode(ArchiveFile& file, SegmentHeader header, const Batch& batch) const {
   file.number = files_.empty() ? 1 : files_.back().number + 1;
   header.name = file.name();
-  const std::string bytes = encode_segment(header, batch);
-  PrivateFileWriter output(directory_.path_of(header.name));
+  header.oldest_number = header_.oldest_number;
+  return encode_segment(header, batch);
+}
+
+void Writer::write_segment(const ArchiveFile& file, std::string_view bytes) {
+  const DataDirectory created(directory_.path_of(file.generation));
+  PrivateFileWriter output(directory_.path_of(file.name()));
   output.write(bytes);
-  commit(output, file);
-  header_ = std::move(header);
-  if (!batch.changes.empty()) {
-    header_.previous_hash = Segment(bytes, file).hash();
+  output.sync();
+  const std::string& written = output.flush();
+  reread_from_disk(written);
+  if (InputFile(written).bytes() != bytes) {
+    throw ArchiveError(
+        fmt::format("a new file in {} differs from what was written; check the disk", path()));
   }
+  commit(output, file);
+  header_ = header_after(Segment(bytes, file), file);
 }
 
 void Writer::commit(PrivateFileWriter& output, ArchiveFile file) {
@@ -193,32 +241,90 @@ void Writer::add_base(PrivateFileWriter& file, ArchiveFile base, std::uint64_t u
   header_.users_version = users_version;
 }
 
-bool Writer::is_intact(const ArchiveFile& base) const {
-  constexpr std::size_t checksum_bytes = 32;
-  try {
-    const InputFile input(directory_.path_of(base.name()));
-    const std::string_view bytes = input.bytes();
-    return bytes.ends_with(sha256_of(bytes.substr(0, bytes.size() - checksum_bytes)));
-  } catch (const StoreError&) {
-    return false;
+void Writer::measure() {
+  disk_ = measure_disk(path());
+  others_->observe(disk_, disk_bytes());
+}
+
+// A lack of inodes counts as one byte, because the removal of any files ends it.
+std::uint64_t Writer::missing_bytes(std::uint64_t size) const {
+  const std::uint64_t missing =
+      excess(allocated_bytes(size) + reserve_bytes(), disk_.available_bytes);
+  return missing == 0 && disk_.lacks_inodes ? 1 : missing;
+}
+
+NoRoom::Cause Writer::shortage_cause() const {
+  if (disk_.lacks_inodes) {
+    return files_.size() < disk_.used_inodes / 2 ? NoRoom::Cause::other_programs
+                                                 : NoRoom::Cause::no_inodes;
+  }
+  return others_->is_significant() ? NoRoom::Cause::other_programs : NoRoom::Cause::disk_too_small;
+}
+
+void Writer::make_room(std::uint64_t size) {
+  measure();
+  if (missing_bytes(size) == 0) {
+    return;
+  }
+  remove_expired();
+  if (missing_bytes(size) > 0 && shortage_cause() != NoRoom::Cause::other_programs) {
+    const std::uint64_t announcement_bytes = allocated_bytes(1);
+    drop_history(missing_bytes(size) + announcement_bytes);
+  }
+  if (missing_bytes(size) > 0) {
+    throw NoRoom(size, shortage_cause());
   }
 }
 
 // A base may have been damaged since it was saved. The older files then stay until a later base
 // lets them expire.
-std::size_t Writer::count_expired() {
-  const Cut cut = find_cut(files_, sizes_, retention_);
-  if (cut.base == nullptr || cut.base->number == damaged_base_) {
-    return 0;
+bool Writer::verify_cut(const Cut& cut) {
+  if (is_intact_base(directory_.path_of(cut.base->name()))) {
+    return true;
   }
-  if (!is_intact(*cut.base)) {
-    damaged_base_ = cut.base->number;
-    return 0;
-  }
-  return cut.expired;
+  damaged_bases_.insert(cut.base->number);
+  return false;
 }
 
+void Writer::remove_expired() {
+  const Cut cut = find_cut(files_, sizes_, retention_, damaged_bases_);
+  if (cut.base != nullptr && verify_cut(cut)) {
+    remove_oldest(cut.expired);
+    on_removal_(Removal::expired);
+  }
+}
+
+void Writer::drop_history(std::uint64_t wanted_bytes) {
+  std::vector<std::uint64_t> sizes(sizes_.size());
+  std::ranges::transform(sizes_, sizes.begin(), allocated_bytes);
+  Retention limit = retention_;
+  limit.bytes_max = excess(disk_bytes(), wanted_bytes);
+  const Cut cut = find_cut(files_, sizes, limit, damaged_bases_);
+  if (cut.base != nullptr && disk_bytes(cut.expired) <= limit.bytes_max && verify_cut(cut)) {
+    remove_oldest(cut.expired);
+    on_removal_(Removal::no_room);
+  }
+}
+
+// An empty segment records the new oldest number, so that `verify` can tell a removal from a loss.
+void Writer::announce_removal() {
+  if (const ArchiveFile* last = last_segment()) {
+    ArchiveFile file{
+        .generation = last->generation, .from = last->to, .to = last->to, .time = last->time};
+    const std::string bytes = encode(file, next_header(), {});
+    write_segment(file, bytes);
+  }
+}
+
+// The announcement comes first in case of a crash, unless the disk is too full for it.
 void Writer::remove_oldest(std::size_t count) {
+  header_.oldest_number = files_[count].number;
+  bool is_announced = true;
+  try {
+    announce_removal();
+  } catch (const std::runtime_error&) {
+    is_announced = false;
+  }
   for (std::size_t i = 0; i < count; ++i) {
     std::filesystem::remove(directory_.path_of(files_[i].name()));
     if (std::error_code not_empty; files_[i].generation != files_[i + 1].generation) {
@@ -227,6 +333,10 @@ void Writer::remove_oldest(std::size_t count) {
   }
   files_.erase(files_.begin(), files_.begin() + static_cast<std::ptrdiff_t>(count));
   sizes_.erase(sizes_.begin(), sizes_.begin() + static_cast<std::ptrdiff_t>(count));
+  if (!is_announced) {
+    announce_removal();
+  }
+  measure();
 }
 
 }  // namespace graftd::store::archive

@@ -20,7 +20,7 @@ import time
 import uuid
 import zlib
 
-from harness import ETCD, GRAFTD, Ports, SwapCluster, request, wait_until
+from harness import ETCD, GRAFTD, SwapCluster, wait_until
 from harness.archive import Archive, json_lines, output, revision_of
 from harness.grpc_client import GrpcConnection
 from harness.wire import TXN, field, varint
@@ -186,15 +186,15 @@ def write_puts(source, seconds):
 def measure_rate(stack, program, write, seconds):
     """Yields the aims that are missed. The archiver has its default interval."""
     cluster = stack.enter_context(SwapCluster(1))
-    source, port = cluster.run(program), Ports.allocate()
+    source = cluster.run(program)
     archive = Archive(os.path.join(cluster.directory, "archive"), source.client_url)
     stack.callback(archive.kill)
-    archive.start("-metrics-addr", f"127.0.0.1:{port}", interval=f"{INTERVAL_S}s").wait("a base", archive.bases)
+    archive.start(interval=f"{INTERVAL_S}s").wait("a base", archive.bases)
     begin = time.monotonic()
     changes = write(source, seconds)
     end, revision = time.monotonic(), revision_of(source)
-    wait_until("the last revision in the archive", lambda: f"graftd_archive_revision {revision}\n" in
-               request(port, "GET", "/metrics").body.decode(), 300, 0.1)
+    wait_until("the last revision in the archive", lambda: archive.metric("graftd_archive_revision") == revision,
+               300, 0.1)
     lag_s, rate = time.monotonic() - end, changes / (end - begin)
     print(f"{program}: {rate:,.0f} changes per second for {end - begin:.0f} s; the last was archived {lag_s:.1f} s "
           f"later; the archiver used {archive.cpu_s():.1f} CPU s and at most "

@@ -4,7 +4,9 @@ Deletes a namespace, compacts, finds the deletion through vizor, and reverts it 
 destroys the cluster, and restores the moment before the deletion from a copy in S3, into etcd and into graftd.
 Also compares the field names in viz/values/schema.cpp with those of real objects.
 
-Usage: test/compat/with-tools.sh test/compat/archive_kubernetes_test.py [--save DIR]
+Further tests revert a live and a terminating namespace, and run the guide's recipe for object storage.
+
+Usage: test/compat/with-tools.sh test/compat/archive_kubernetes_test.py [--save DIR] [--archive-files N]
 It is skipped if one of its tools is missing. Uses the etcd in $ETCD or PATH, and the graftd binary in
 $GRAFTD or build/release.
 """
@@ -22,18 +24,40 @@ import subprocess
 import tempfile
 import time
 
-from compat.api_server import ApiServer
-from compat.hosts import run
-from harness import (REPOSITORY, EtcdCluster, Ports, clean_environment, graftd, real_etcd, real_etcdutl, request,
-                     require_program, wait_until)
+import pytest
 
-TOOLS = ("kube-apiserver", "kube-controller-manager", "kubectl", "openssl", "etcdctl", "weed", "rclone")
+from compat.api_server import ApiServer
+from compat.archive_offsite import REMOTE, Bucket, check_copy, documented, unit_settings, upload
+from compat.hosts import run
+from harness import (REPOSITORY, EtcdCluster, Ports, clean_environment, fake_time, graftd, real_etcd, real_etcdutl,
+                     request, require_program, wait_until)
+from harness.archive import Archive as Archiver
+
+KUBERNETES_TOOLS = ("kube-apiserver", "kube-controller-manager", "kubectl", "openssl", "etcdctl")
 DEADLINE_S = 180
 OBJECTS = REPOSITORY / "test/compat/archive_objects.yaml"
 # Protobuf nests these fields, but JSON puts their contents in the parent.
 INLINE_FIELDS = ("handler", "rule")
 REPLICAS = 5
-BUCKET = "s3:backups/prod"
+
+
+@pytest.fixture
+def directory():
+    os.environ["no_proxy"] = os.environ["NO_PROXY"] = "*"
+    with tempfile.TemporaryDirectory(prefix="graftd-archive-") as name:
+        yield pathlib.Path(name)
+
+
+@pytest.fixture
+def kubernetes_tools():
+    for tool in KUBERNETES_TOOLS:
+        require_program(tool)
+
+
+@pytest.fixture
+def bucket(directory):
+    with Bucket(directory / "s3").serve() as served:
+        yield served
 
 
 @contextlib.contextmanager
@@ -166,33 +190,7 @@ def check_field_names(directory):
     print(f"{len(items)} objects confirm all field names of {len(schema)} messages")
 
 
-@contextlib.contextmanager
-def s3_server(directory):
-    """Runs SeaweedFS on loopback, as rclone's remote `s3`."""
-    directory.mkdir()
-    (directory / "s3.json").write_text(json.dumps({"identities": [
-        {"name": "test", "credentials": [{"accessKey": "access", "secretKey": "secret"}], "actions": ["Admin"]}]}))
-    ports = {f"{part}.port{kind}": Ports.allocate()
-             for part in ("master", "volume", "filer", "s3") for kind in ("", ".grpc")}
-    (directory / "rclone.conf").write_text(
-        "[s3]\ntype = s3\nprovider = SeaweedFS\naccess_key_id = access\n"
-        f"secret_access_key = secret\nendpoint = http://127.0.0.1:{ports['s3.port']}\n")
-    for name in [name for name in os.environ if name.startswith(("AWS_", "RCLONE_"))]:
-        del os.environ[name]
-    os.environ["RCLONE_CONFIG"] = str(directory / "rclone.conf")
-    with background(directory / "weed.log", "weed", "server", "-dir=.", "-ip=127.0.0.1", "-ip.bind=127.0.0.1",
-                    "-master.telemetry=false", "-master.volumeSizeLimitMB=64", "-volume.max=32",
-                    "-volume.minFreeSpace=0", "-s3", "-s3.config=s3.json", "-s3.port.iceberg=0",
-                    "-s3.localSocket=s3.sock", "-filer.localSocket=filer.sock",
-                    *(f"-{name}={port}" for name, port in ports.items())):
-        yield
-
-
-def upload(archive):
-    run("rclone", "copy", "--immutable", "--exclude", "*.tmp", archive.path, BUCKET)
-
-
-def controllers(server):
+def controllers(server, *flags):
     directory = pathlib.Path(server.directory)
     (directory / "kubeconfig").write_text(json.dumps({
         "current-context": "test", "contexts": [{"name": "test", "context": {"cluster": "test", "user": "test"}}],
@@ -201,7 +199,7 @@ def controllers(server):
                                                   "certificate-authority": "apiserver.crt"}}]}))
     return background(directory / "controllers.log", "kube-controller-manager", "--kubeconfig=kubeconfig",
                       "--secure-port=0", "--leader-elect=false", "--service-account-private-key-file=key",
-                      "--root-ca-file=apiserver.crt", "--flex-volume-plugin-dir=plugins")
+                      "--root-ca-file=apiserver.crt", "--flex-volume-plugin-dir=plugins", *flags)
 
 
 def items(server, namespace, kinds):
@@ -291,12 +289,12 @@ def delete_and_revert(archive):
             with store.api_server("new", "old") as server, controllers(server):
                 for namespace in ("shop", "shop-staging"):
                     create_application(server, namespace)
-                upload(archive)
+                upload(archive.path)
                 check_scaling_is_legible(store, server, archive)
                 before, pods = inventory(server, "shop"), wait_for_pods(server, "shop", REPLICAS)
                 time_before = now()
                 server.kubectl("delete", "namespace", "shop", "--wait=false")
-                upload(archive)
+                upload(archive.path)
                 server.kubectl("wait", "--for=delete", "namespace/shop", f"--timeout={DEADLINE_S}s")
             archive.wait_for(store.revision())
             store.member.output("compact", "--physical", str(store.revision()))
@@ -305,7 +303,7 @@ def delete_and_revert(archive):
                 kept = pods & wait_for_pods(server, "shop", REPLICAS)
                 print(f"the namespace is back, with {len(kept)} of its {REPLICAS} original Pods")
             archive.wait_for(store.revision())
-        upload(archive)
+        upload(archive.path)
         return time_before, before, store.revision()
 
 
@@ -333,27 +331,257 @@ def check_restore(store, command, before, last_revision):
     print(f"restored with {program}: the API server lists the objects")
 
 
-def test_an_archive_reverts_and_restores_a_deleted_namespace(options):
-    for tool in TOOLS:
-        require_program(tool)
-    os.environ["no_proxy"] = os.environ["NO_PROXY"] = "*"
+@pytest.mark.usefixtures("kubernetes_tools", "bucket")
+def test_an_archive_reverts_and_restores_a_deleted_namespace(directory, options):
     print(run("kube-apiserver", "--version").strip(), "on", run(real_etcd(), "--version").splitlines()[0])
-    with tempfile.TemporaryDirectory(prefix="graftd-archive-") as name:
-        directory = pathlib.Path(name)
-        archive = Archive(directory / "archive")
-        with s3_server(directory / "s3"):
-            wait_until("the S3 server", lambda: 0 == subprocess.run(
-                ["rclone", "mkdir", "--low-level-retries=1", BUCKET], capture_output=True, check=False).returncode,
-                DEADLINE_S, 1)
-            time_before, before, last_revision = delete_and_revert(archive)
-            shutil.rmtree(archive.path)
-            run("rclone", "copy", BUCKET, archive.path)
-        if options.save:
-            shutil.copytree(archive.path, options.save)
-        print(run(graftd(), "archive", "verify", archive.path), end="")
-        output = run(graftd(), "export", "-at", time_before, archive.path, directory / "old.db")
-        etcd_command, graftd_command = re.findall(r"^  (\S.*)", output.replace("\\\n", ""), re.M)
-        for program, command in (([real_etcd()], etcd_command), ([graftd(), "etcd"], graftd_command)):
-            with Store(*program) as store:
-                check_restore(store, command, before, last_revision)
-        check_field_names(directory)
+    archive = Archive(directory / "archive")
+    time_before, before, last_revision = delete_and_revert(archive)
+    shutil.rmtree(archive.path)
+    run("rclone", "copy", REMOTE, archive.path)
+    if options.save:
+        shutil.copytree(archive.path, options.save)
+    print(run(graftd(), "archive", "verify", archive.path), end="")
+    output = run(graftd(), "export", "-at", time_before, archive.path, directory / "old.db")
+    etcd_command, graftd_command = re.findall(r"^  (\S.*)", output.replace("\\\n", ""), re.M)
+    for program, command in (([real_etcd()], etcd_command), ([graftd(), "etcd"], graftd_command)):
+        with Store(*program) as store:
+            check_restore(store, command, before, last_revision)
+    check_field_names(directory)
+
+
+class LiveNamespace:
+    """The namespace `live` under running controllers, and the revision to which the tests revert it."""
+
+    CLAIM = "/registry/persistentvolumeclaims/live/data"
+    LEASE = "/registry/leases/live/leader"
+    POD = "/registry/pods/live/db-0"
+    EDITED = "/registry/configmaps/live/edited"
+    DELETED = "/registry/configmaps/live/deleted"
+
+    def __init__(self, store, server, archive):
+        self.store, self.server, self.archive = store, server, archive
+        self.revision = None
+        self.kubectl("create", "namespace", "live")
+        wait_until("the controllers", lambda: len(items(server, "live", "serviceaccounts,configmaps")) == 2,
+                   DEADLINE_S, 0.5)
+        for name in ("edited", "deleted"):
+            self.kubectl("create", "configmap", name, "--from-literal=color=blue")
+
+    def kubectl(self, *arguments):
+        return self.server.kubectl("-n", "live", *arguments)
+
+    def create(self, path, name, spec):
+        status, body = self.server.request("POST", path, {"metadata": {"name": name}, "spec": spec})
+        assert status == 201, body
+
+    def create_pod(self, node):
+        self.create("/api/v1/namespaces/live/pods", "db-0",
+                    {"nodeName": node, "containers": [{"name": "db", "image": "db:1"}]})
+
+    def create_bound_claim(self):
+        size, modes = {"storage": "1Gi"}, ["ReadWriteOnce"]
+        self.create("/api/v1/persistentvolumes", "disk",
+                    {"capacity": size, "accessModes": modes, "persistentVolumeReclaimPolicy": "Delete",
+                     "csi": {"driver": "disk.example.com", "volumeHandle": "disk"}})
+        self.create("/api/v1/namespaces/live/persistentvolumeclaims", "data",
+                    {"resources": {"requests": size}, "accessModes": modes})
+        self.wait_for("pvc/data", ".status.phase", "Bound")
+
+    def patch(self, name, **fields):
+        self.kubectl("patch", name, "--type=merge", "-p", json.dumps(fields))
+
+    def wait_for(self, name, path, value):
+        wait_until(f"{path}={value} in {name}",
+                   lambda: self.kubectl("get", name, "--ignore-not-found", "-o", f"jsonpath={{{path}}}") == value,
+                   DEADLINE_S, 0.5)
+
+    def stored(self, *keys):
+        """Returns each key's value and revisions in etcd, or None if it is missing."""
+        return {key: self.store.member.json("get", key).get("kvs") for key in keys}
+
+    def mark_revision(self):
+        self.revision = self.store.revision()
+        self.archive.wait_for(self.revision)
+
+    def revert(self, *arguments, status=0):
+        """Returns the output, and the action that its preview lists for each key."""
+        output = self.archive.read("revert", "-endpoints", self.store.endpoints(), "-to", str(self.revision), "-yes",
+                                   *arguments, status=status)
+        print(f"$ revert {shlex.join(arguments)}\n{output}", end="")
+        rows = re.findall(r"^(restore|change|delete|skip) .*?(/registry/[\w./-]+)", output, re.M)
+        return output, {key: action for action, key in rows}
+
+
+@pytest.fixture
+def live(kubernetes_tools, directory):
+    archive = Archive(directory / "archive")
+    with Store(real_etcd()) as store:
+        store.start()
+        # Without kubelets, these two controllers would change and delete a Pod that has a node.
+        with (archive.follow(store), store.api_server() as server,
+              controllers(server, "--controllers=*,-nodelifecycle,-podgc")):
+            yield LiveNamespace(store, server, archive)
+
+
+def test_a_default_revert_leaves_live_objects_alone(live):
+    live.create_pod("node-1")
+    live.create("/apis/coordination.k8s.io/v1/namespaces/live/leases", "leader", {"holderIdentity": "former"})
+    live.mark_revision()
+    live.kubectl("delete", "pod/db-0", "--force")
+    live.create_pod("node-2")
+    live.patch("lease/leader", spec={"holderIdentity": "present"})
+    live.patch("configmap/edited", data={"color": "red"})
+    live.create_bound_claim()
+    untouched = live.stored(live.CLAIM, live.POD, live.LEASE, live.EDITED, "/registry/persistentvolumes/disk")
+    assert all(untouched.values())
+
+    for scope in (("-namespace", "live"), ("/registry/",), ("-glob", "/registry/*/live/*")):
+        for force in ((), ("-force",)):
+            live.kubectl("delete", "configmap/deleted")
+            output, actions = live.revert(*force, *scope)
+            assert live.stored(*untouched) == untouched
+            assert {key: action for key, action in actions.items() if action != "skip"} == {live.DELETED: "restore"}
+            assert actions.keys() >= {live.CLAIM, live.POD, live.LEASE, live.EDITED}
+            assert "revert its key with -exact" in output and "-destructive would delete" in output
+            live.wait_for("configmap/deleted", ".data.color", "blue")
+
+    _, actions = live.revert("-force", "-exact", live.EDITED, live.CLAIM)
+    assert actions == {live.EDITED: "change", live.CLAIM: "skip"}
+    live.wait_for("configmap/edited", ".data.color", "blue")
+    del untouched[live.EDITED]
+    assert live.stored(*untouched) == untouched
+
+    output, actions = live.revert("-destructive", "-namespace", "live")
+    assert actions == {live.CLAIM: "delete", live.POD: "change", live.LEASE: "change"}
+    assert re.search("WARNING.*finalizers.*Volumes", output)
+    live.wait_for("pod/db-0", ".spec.nodeName", "node-1")
+    live.wait_for("lease/leader", ".spec.holderIdentity", "former")
+    live.wait_for("pv/disk", ".status.phase", "Released")  # Its driver would now erase it.
+
+
+def test_a_terminating_namespace_returns_after_a_revert_of_its_own_key(live):
+    key = "/registry/namespaces/live"
+    live.patch("configmap/edited", metadata={"finalizers": ["example.com/hold"]})
+    live.mark_revision()
+    live.kubectl("delete", "namespace/live", "--wait=false")
+    live.wait_for("namespace/live", '.status.conditions[?(@.type=="NamespaceFinalizersRemaining")].status', "True")
+
+    output, actions = live.revert("-namespace", "live", status=1)
+    assert actions[key] == actions[live.DELETED] == "skip"
+    assert "first revert its own key with -exact" in output
+    assert live.revert("-exact", key)[1] == {key: "change"}
+    time.sleep(5)  # The namespace controller finishes a round of deletions that it has begun.
+    _, actions = live.revert("-namespace", "live", status=1)
+    assert (actions[live.DELETED], actions[live.EDITED]) == ("restore", "skip")
+    # The object that the finalizer has held is still marked for deletion.
+    assert live.revert("-exact", live.EDITED)[1] == {live.EDITED: "change"}
+    live.patch("configmap/edited", metadata={"finalizers": None})
+    time.sleep(15)  # The namespace controller would act within this time.
+    assert all(live.stored(live.DELETED, live.EDITED).values())
+    live.wait_for("namespace/live", ".status.phase", "Active")
+    live.kubectl("create", "configmap", "still-writable")
+
+
+def test_an_upload_makes_no_request_per_copied_file_and_catches_up(directory, bucket, options):
+    archive, count = directory / "archive", options.archive_files
+
+    def add_file(number):
+        path = archive / f"{number // 100:06}-0123abcd/{number:010}-20260101T000000.000000Z-1-1.segment"
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.touch()
+        os.utime(path, (0, time.time() - 6 * 24 * 3600))
+        return str(path.relative_to(archive))
+
+    for number in range(count):
+        bucket.put(add_file(number), b"")
+    (archive / "archiver.tmp").write_text("changes while the archiver runs")
+    bucket.requests.clear()
+    upload(archive)
+    print(f"with {count} files and nothing to upload, a run makes {len(bucket.requests)} requests")
+    assert 0 < len(bucket.requests) <= count // 1000 + 3
+
+    backlog = [add_file(count + number) for number in range(120)]
+    bucket.requests.clear()
+    upload(archive)
+    assert [name for method, name in bucket.requests if method == "PUT" and name] == backlog
+
+
+@pytest.fixture
+def archiver(directory):
+    """Yields a stopped archiver, whose archive ends two hours ago."""
+    require_program("faketime")
+    with Store(real_etcd()) as store:
+        store.start()
+        archive = Archiver(directory / "archive", store.endpoints())
+        archive.start(wrapper=("sh", "-c", f'exec env {fake_time("-2h")} "$@"', "sh"))
+        archive.wait("a base", archive.bases)
+        for number in range(5):
+            store.member.output("put", "password", str(number))
+            archive.wait("the change", lambda: archive.files()[-1].last == store.revision())
+        yield archive.stop()
+
+
+def name_in_bucket(file):
+    return "/".join(file.path.parts[-2:])
+
+
+def test_the_check_fails_unless_the_bucket_has_a_current_and_intact_copy(bucket, archiver):
+    upload(archiver.path)
+    assert "stale" in check_copy(bucket)
+    archiver.start("-base-interval=1s").wait_base()
+    archiver.catch_up().stop()
+    upload(archiver.path)
+    assert check_copy(bucket) == ""
+    assert "403" in check_copy(bucket, user="expired")
+
+    old_segment = next(file for file in archiver.files() if not file.is_base and file.first < file.last)
+    for file in (old_segment, archiver.bases()[-1]):
+        data = bytearray(file.path.read_bytes())
+        data[len(data) // 2] ^= 1
+        bucket.put(name_in_bucket(file), data)
+        assert file.path.name in check_copy(bucket)
+        bucket.delete(name_in_bucket(file))
+        assert re.search("missing|no base", check_copy(bucket))
+        upload(archiver.path)
+        assert check_copy(bucket) == ""
+
+    run("rclone", "delete", REMOTE)
+    assert re.search("No such file|not found", check_copy(bucket))
+
+
+def test_the_check_passes_during_a_slow_download_an_upload_and_expiry(bucket, archiver):
+    # By the times in the files, this download takes two hours.
+    upload(archiver.path)
+    archiver.start().catch_up().stop()
+    with bucket.before("GET", name_in_bucket(archiver.files()[0]), lambda: upload(archiver.path)):
+        assert check_copy(bucket) == ""
+
+    # Parallel transfers would let later segments overtake this base.
+    base = archiver.start("-base-interval=1s").wait_base()
+    archiver.catch_up().stop()
+    failures = []
+    with bucket.before("PUT", name_in_bucket(base), lambda: failures.append(check_copy(bucket))):
+        upload(archiver.path)
+    assert failures == [""]
+
+    # A bucket expires files in any order, even after it has listed them.
+    old_files = archiver.files()
+    archiver.start("-base-interval=1s", "-keep=1s").wait("retention", lambda: not old_files[-1].path.exists())
+    archiver.catch_up().stop()
+    upload(archiver.path)
+    first, *others = map(name_in_bucket, old_files[1::2])
+    with bucket.before("GET", first, lambda: bucket.delete(first, *others)):
+        assert check_copy(bucket) == ""
+
+
+def test_systemd_accepts_the_units_of_the_check(directory):
+    require_program("systemd-analyze")
+    # check_copy() imitates these settings.
+    assert set(unit_settings()) >= {("Type", "oneshot"), ("DynamicUser", "yes"), ("PrivateTmp", "yes")}
+    paths = []
+    for text in map(documented, ("service", "timer")):
+        paths.append(directory / os.path.basename(text.splitlines()[0]))
+        paths[-1].write_text(re.sub("ExecStart=(graftd|rclone)", "ExecStart=true", text))  # They may not be installed.
+    assert paths[0].stem == paths[1].stem
+    result = subprocess.run(["systemd-analyze", "verify", *paths], capture_output=True, text=True, check=False)
+    assert result.returncode == 0 and paths[0].stem not in result.stderr, result.stderr

@@ -7,3 +7,4 @@ def pytest_addoption(parser):
     group.addoption("--secrets-mib", type=int, default=500, help="the total size of the Secrets")
     group.addoption("--tls", action="store_true", help="run the graftd nodes with TLS")
     group.addoption("--save", metavar="DIR", help="leave a copy of the archive here")
+    group.addoption("--archive-files", type=int, default=2500, help="the number of files in S3; a week has 60480")

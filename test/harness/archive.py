@@ -8,6 +8,8 @@ import pathlib
 import re
 import subprocess
 
+from harness.http_client import request
+from harness.ports import Ports
 from harness.process import Process
 from harness.programs import clean_environment, graftd
 from harness.waiting import DEADLINE_S
@@ -36,6 +38,12 @@ def revision_of(member):
     return int(member.header()["revision"])
 
 
+def read_metric(port, prefix):
+    """Returns the sum of the samples whose name and labels begin with `prefix`."""
+    lines = request(port, "GET", "/metrics").body.decode().splitlines()
+    return sum(float(line.split()[-1]) for line in lines if line.startswith(prefix))
+
+
 class Archive(Process):
     """The directory of an archive, and the archiver that writes it."""
 
@@ -43,11 +51,16 @@ class Archive(Process):
         super().__init__("the archiver", path)
         self.path = pathlib.Path(path)
         self.endpoints = endpoints
+        self.metrics_port = None
 
     def start(self, *flags, interval="100ms", wrapper=()):
         """Starts the archiver and returns self without waiting. `wrapper` is a command that executes it."""
+        self.metrics_port = self.metrics_port or Ports.allocate()
         return self.spawn([*wrapper, graftd(), "archive", "run", "-endpoints", self.endpoints, "-interval", interval,
-                           *flags, self.path])
+                           "-metrics-addr", f"127.0.0.1:{self.metrics_port}", *flags, self.path])
+
+    def metric(self, name):
+        return read_metric(self.metrics_port, name)
 
     def accept_cluster(self, *flags):
         """Waits until the archiver has refused another cluster, and starts it with the flag that it has named."""

@@ -180,6 +180,7 @@ REMEDIES = [
 # Advice about an archive or a revert, which discards later writes on purpose. Each key is an entry as in NOT_REMEDIES,
 # and its value names the test in test/e2e/archive that follows the message.
 ARCHIVE_REMEDIES = {
+    "viz/revert: Newer Kubernetes objects stay": "live_objects_need_their_exact_key_or_the_destructive_flag",
     "cmd/restore: Stop all members, and restore it on each":
         "the_printed_command_restores_graftd_beyond_every_archived_revision",
     "store/archive: Replace it from a copy": "a_damaged_file_can_be_replaced_from_a_copy_or_moved_away",
@@ -195,6 +196,7 @@ NOT_REMEDIES = {
         "cmd/restore: store.backup", "cmd/restore: applies the node's whole log", "cmd/restore: choose another file",
         "store/etcd: see `graftd export --help`", "cmd/archive: the oldest history beyond this size",
         "cmd/client/options.cpp: with an empty prefix", "cmd/client: The prefix is empty",
+        "cmd/client: delete live Kubernetes objects",
         "cmd/archive: An archive is a directory", "cmd/restore: -salvage applies only"],
     "The advice is about a setting, a header or a certificate, and touches no data, directory or member.": [
         "cmd/cert/", "net/tls/", "cmd/node/options/certificates.cpp", "cmd/etcd/config_file.cpp",
@@ -217,5 +219,6 @@ NOT_REMEDIES = {
         "core/formation: on a partial restore", "core/kv: remove member", "core/kv: since a restore",
         "core/replica: a put or a delete", "net/service: does not move", "store/etcd: cannot replace",
         "store/log: delete it)", "store/state: check after the restore", "store/archive: changed during the export",
-        "cmd/restore: graftd export: ", "store/archive: an archiver began", "store/archive: to rule out a restore"],
+        "cmd/restore: graftd export: ", "store/archive: an archiver began", "cmd/archive: to rule out a restore",
+        "cmd/archive: latest restore needs", "cmd/archive: cannot remove expired", "viz/revert: WARNING: Overwriting"],
 }

@@ -3,6 +3,8 @@
 #include "core/time_format.hpp"
 #include "core/timestamp.hpp"
 #include "net/encoding/json_text.hpp"
+#include "net/loop/clock.hpp"
+#include "viz/archive/health.hpp"
 
 #include <boost/json.hpp>
 
@@ -14,6 +16,21 @@ namespace {
 
 Revision revision_parameter(const http::Request& request, std::string_view name) {
   return {std::strtoull(request.query_value(name).value_or("").c_str(), nullptr, 10)};
+}
+
+// A backup never grows, and opening it reads all of it.
+http::Response report_health(const std::string& path) {
+  Health health;
+  if (!std::filesystem::is_regular_file(path)) {
+    store::archive::Archive archive(path);
+    health = check_health(archive, net::wall_now(), default_lag_max);
+  }
+  return http::json_response(
+      200,
+      net::to_json_text({{"problems", boost::json::value_from(health.problems)},
+                         {"warnings", boost::json::value_from(health.warnings)},
+                         {"is_stale", health.is_stale},
+                         {"is_restorable", health.is_restorable}}));
 }
 
 }  // namespace
@@ -50,6 +67,9 @@ http::Response Console::answer(const http::Request& request) {
   try {
     if (request.path == "/vizor/archive") {
       return open(request);
+    }
+    if (request.path == "/vizor/archive/health") {
+      return report_health(path_);
     }
     const When at{.revision = revision_parameter(request, "at_revision"),
                   .generation = request.query_value("at_generation").value_or("")};

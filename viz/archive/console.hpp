@@ -15,8 +15,9 @@ class Console {
   explicit Console(std::string path) : path_(std::move(path)) {}
 
   // GET /vizor/archive lists the files again. It returns the "spans", and the "moment" that the
-  // parameter `revision` or `time` selects (default: the latest) or else a "problem". Other
-  // requests are those of Reader, with that moment in `at_generation` and `at_revision`.
+  // parameter `revision` or `time` selects (default: the latest) or else a "problem".
+  // GET /vizor/archive/health returns the fields of a Health, except the lag.
+  // Other requests are those of Reader, with that moment in `at_generation` and `at_revision`.
   http::Response answer(const http::Request& request);
 
  private:

@@ -1,5 +1,7 @@
 #include "viz/revert/revert.hpp"
 
+#include "net/etcdclient/scan.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -14,48 +16,10 @@ Stored to_stored(const pb::KeyValue& kv) {
           static_cast<std::uint64_t>(kv.mod_revision())};
 }
 
-// Lists the names first, so that only the selected values are read, and few of them at once. Sets
-// `revision` if it is 0. Stops when `visit` returns false.
-void scan(etcdclient::Client& client,
-          const kv::KeyRange& range,
-          Revision& revision,
-          const std::function<bool(std::string_view key)>& selects,
-          const std::function<bool(const pb::KeyValue&)>& visit) {
-  constexpr int names_per_page = 10'000;
-  constexpr int values_per_page = 32;
-  const std::string zero(1, '\0');
-  pb::RangeRequest names;
-  names.set_key(std::max(range.from, zero));
-  names.set_range_end(range.to.value_or(zero));
-  names.set_keys_only(true);
-  names.set_limit(names_per_page);
-  for (bool has_more = true; has_more;) {
-    names.set_revision(static_cast<std::int64_t>(revision.value));
-    const auto page = client.call<pb::RangeResponse>("KV/Range", names);
-    if (revision == Revision{}) {
-      revision = {static_cast<std::uint64_t>(page.header().revision())};
-    }
-    for (int begin = 0; begin < page.kvs_size();) {
-      int end = begin;
-      while (end < std::min(page.kvs_size(), begin + values_per_page) &&
-             selects(page.kvs(end).key())) {
-        ++end;
-      }
-      if (begin < end) {
-        pb::RangeRequest values;
-        values.set_key(page.kvs(begin).key());
-        values.set_range_end(page.kvs(end - 1).key() + zero);
-        values.set_revision(static_cast<std::int64_t>(revision.value));
-        const auto response = client.call<pb::RangeResponse>("KV/Range", values);
-        if (!std::ranges::all_of(response.kvs(), visit)) {
-          return;
-        }
-      }
-      begin = std::max(end, begin + 1);
-    }
-    has_more = page.more() && page.kvs_size() > 0;
-    names.set_key(has_more ? page.kvs().rbegin()->key() + zero : "");
-  }
+etcdclient::RangeCall range_call(etcdclient::Client& client) {
+  return [&client](const pb::RangeRequest& request) {
+    return client.call<pb::RangeResponse>("KV/Range", request);
+  };
 }
 
 pb::TxnRequest to_transaction(std::span<Step* const> batch) {
@@ -135,8 +99,8 @@ Revision read_keys(etcdclient::Client& client,
                    Revision revision,
                    const KeyVisitor& visit) {
   for (const kv::KeyRange& range : scope.ranges()) {
-    scan(
-        client,
+    etcdclient::scan(
+        range_call(client),
         range,
         revision,
         [&](std::string_view key) { return scope.covers(key); },
@@ -165,8 +129,8 @@ Questions ask(etcdclient::Client& client) {
       .for_each_value =
           [&client](const std::string& prefix, const std::function<bool(std::string_view)>& visit) {
             Revision latest;
-            scan(
-                client,
+            etcdclient::scan(
+                range_call(client),
                 kv::prefix_range(prefix),
                 latest,
                 [](std::string_view) { return true; },

@@ -43,6 +43,7 @@ constexpr std::array store_routes = {
     StoreRoute{"POST", "/vizor/describe"},
     StoreRoute{"POST", "/vizor/revert", true},
     StoreRoute{"GET", "/vizor/archive"},
+    StoreRoute{"GET", "/vizor/archive/health"},
 };
 
 bool is_visible_ascii(std::string_view text) {

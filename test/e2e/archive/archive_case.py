@@ -6,14 +6,16 @@ The numbers in the other files' descriptions are those of the tests in the archi
 import base64
 import contextlib
 import datetime
+import glob
 import os
 import pathlib
 import shutil
 import socket
+import subprocess
 import threading
 import unittest
 
-from harness import ETCD, GRAFTD, Ports, SwapCluster, etcdctl_credentials, run_graftd, tls_context
+from harness import ETCD, GRAFTD, Ports, SwapCluster, etcdctl_credentials, require_program, run_graftd, tls_context
 from harness.archive import Archive, output, revision_of
 from harness.gateway import ALL_KEYS
 
@@ -42,6 +44,21 @@ def delete(member, key, **fields):
 
 def compact(member, revision):
     member.call("kv/compaction", revision=revision, physical=True)
+
+
+def strace(archive, calls, fault, *flags):
+    """Returns the wrapper that injects `fault`. strace counts the calls of each thread and name separately."""
+    if subprocess.run([require_program("strace"), "true"], capture_output=True, check=False).returncode != 0:
+        raise unittest.SkipTest("needs permission to trace a process")
+    calls = ",".join("?" + call for call in calls.split(","))  # An architecture may lack some.
+    return ["strace", "-D", "-f", "-qq", "-o", f"{archive.path}.trace", f"--trace={calls}",
+            f"--inject={calls}:{fault}", *flags]
+
+
+def flip(path, fraction):
+    content = bytearray(path.read_bytes())
+    content[int((len(content) - 1) * fraction)] ^= 1
+    path.write_bytes(content)
 
 
 def restore(member, program, snapshot):
@@ -173,6 +190,17 @@ class ArchiveCase(unittest.TestCase):
         relay = self.enterContext(Relay(self.source.http_port))
         self.archive.endpoints = relay.endpoint
         return relay
+
+    def shifted_clock(self, offset):
+        """Returns a wrapper that shifts the wall clock."""
+        libraries = glob.glob("/usr/lib/*/faketime/libfaketime.so.1") or self.skipTest("needs faketime")
+        return ["env", f"LD_PRELOAD={libraries[0]}", f"FAKETIME={offset}", "FAKETIME_DONT_FAKE_MONOTONIC=1",
+                f"ASAN_OPTIONS={os.environ.get('ASAN_OPTIONS', '')}:verify_asan_link_order=0"]
+
+    def wait_segments(self, count=5):
+        """Waits for more segments, with each of which retention runs."""
+        goal = self.archive.files()[-1].number + count
+        self.archive.wait(f"{count} more files", lambda: self.archive.files()[-1].number >= goal)
 
     def assert_complete(self, generations=1):
         """Stops the archiver once it has caught up, and asserts that the archive is intact and ends like `source`."""

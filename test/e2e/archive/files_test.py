@@ -1,7 +1,6 @@
 """Tests crashes, a full disk, damaged files and retention (tests 5 and 7), none of which depend on the source."""
 
 import datetime
-import glob
 import os
 import pathlib
 import re
@@ -9,28 +8,12 @@ import shutil
 import signal
 import stat
 import subprocess
-import unittest
 
-from e2e.archive.archive_case import ArchiveCase, Relay, compact, now, values_of
-from harness import DEADLINE_S, SmallDisk, clean_environment, graftd, require_program, wait_until
+from e2e.archive.archive_case import ArchiveCase, Relay, flip, now, strace, values_of
+from harness import DEADLINE_S, clean_environment, graftd, wait_until
 from harness.archive import Archive, revision_of, run
 
 CHURN = ("-base-interval", "100ms", "-keep", "100ms")  # Files are published and removed all the time.
-
-
-def strace(archive, calls, fault, *flags):
-    """Returns the wrapper that injects `fault`. strace counts the calls of each thread and name separately."""
-    if subprocess.run([require_program("strace"), "true"], capture_output=True, check=False).returncode != 0:
-        raise unittest.SkipTest("needs permission to trace a process")
-    calls = ",".join("?" + call for call in calls.split(","))  # An architecture may lack some.
-    return ["strace", "-D", "-f", "-qq", "-o", f"{archive.path}.trace", f"--trace={calls}",
-            f"--inject={calls}:{fault}", *flags]
-
-
-def flip(path, fraction):
-    content = bytearray(path.read_bytes())
-    content[int((len(content) - 1) * fraction)] ^= 1
-    path.write_bytes(content)
 
 
 class Crashes(ArchiveCase):
@@ -78,33 +61,6 @@ class Crashes(ArchiveCase):
             archive.catch_up().kill()  # LeakSanitizer fails at the exit of a traced process.
             archive.start()
             self.assert_complete()
-
-    def test_a_full_disk_makes_the_archive_stale_until_there_is_room(self):
-        source, archive = self.start_source()
-        disk = self.enterContext(SmallDisk(str(archive.path), 8 << 20))
-        self.addCleanup(archive.kill)
-        source.put(b"key", b"before")
-        archive.start("-base-interval", "500ms").catch_up()
-        disk.fill()
-        archive.wait_log("enlarge the disk")
-        source.put(b"key", os.urandom(100_000).hex().encode())
-        archive.wait("a stale archive", lambda: archive.status("-max-lag", "1s").returncode == 1)
-        self.assertEqual(archive.values(), {"key": "before"})
-        disk.free()
-        self.assert_complete()
-
-    def test_a_lower_limit_frees_a_disk_that_was_full_for_longer_than_the_history_of_the_source(self):
-        source, archive = self.start_source()
-        disk = self.enterContext(SmallDisk(str(archive.path), 8 << 20))
-        self.addCleanup(archive.kill)
-        archive.start("-base-interval", "100ms").wait("ten bases", lambda: len(archive.bases()) > 9)
-        archive.stop()
-        disk.fill()
-        source.put(b"key")
-        compact(source, source.put(b"key"))
-        archive.start().wait_log("lower -keep")
-        archive.stop().start("-keep", "100ms").catch_up().stop().verify()
-        self.assertEqual(archive.values(), {"key": "value"})
 
     def test_a_second_archiver_is_refused_and_only_the_owner_can_read_the_files(self):
         source, archive = self.start_source()
@@ -205,18 +161,81 @@ class Damage(ArchiveCase):
             self.assertEqual(archive.values(), values_of(self.source))
 
 
+class Checks(ArchiveCase):
+    """Tests that an archive that cannot be restored is never green for long."""
+
+    def start_archive(self, **options):
+        """Returns a base and a segment that the latest restore needs."""
+        source, archive = self.start_source()
+        archive.start(**options).wait("a base", archive.bases)
+        revision = source.put(b"key")
+        segment = archive.wait("the change", lambda: next((f for f in archive.files() if f.last == revision), None))
+        self.wait_segments(1)
+        return archive.bases()[0].path, segment.path
+
+    def test_status_fails_if_a_needed_file_is_missing_or_has_another_size(self):
+        paths = self.start_archive()
+        self.archive.stop()
+        for path in paths:
+            content = path.read_bytes()
+            for size in (0, len(content) // 2, len(content) - 1, len(content) + 512):
+                os.truncate(path, size)
+                status = self.archive.status()
+                self.assertEqual((status.returncode, str(path) in status.stdout), (1, True), status.stdout)
+                path.write_bytes(content)
+            path.unlink()
+            self.assertIn("files are missing", self.archive.status().stdout)
+            path.write_bytes(content)
+            self.assertEqual(self.archive.status().returncode, 0)
+
+    def assert_replaced(self, path):
+        archive = self.archive
+        archive.wait("another base", lambda: len(archive.bases()) == 2)
+        self.assertIn(f"{path} is damaged", archive.log())
+        self.assertEqual(archive.metric("graftd_archive_damage_total"), 1)
+        self.assertEqual((archive.values(), len(archive.spans())), ({"key": "value"}, 1))
+
+    def test_the_running_archiver_replaces_a_truncated_file(self):
+        _, segment = self.start_archive()
+        os.truncate(segment, 100)
+        self.assert_replaced(segment)
+
+    def test_the_running_archiver_finds_a_flipped_bit_with_the_next_base(self):
+        _, segment = self.start_archive()
+        self.archive.stop().start("-base-interval", "4s").catch_up()
+        flip(segment, 1)
+        self.assert_replaced(segment)
+
+    def test_known_damage_fails_status_until_the_file_is_replaced(self):
+        _, segment = self.start_archive()
+        archive = self.archive.stop()
+        self.cluster.stop()
+        flip(segment, 1)
+        archive.start().wait_log("the archive is damaged")
+        self.assertIn(f"Problem: {segment} is damaged", archive.status().stdout)
+        self.assertEqual(archive.metric("graftd_archive_restorable_timestamp_seconds"), 0)
+        flip(segment, 1)
+        archive.wait_log("the damaged files have been replaced")
+        self.assertEqual(archive.status().returncode, 0)
+
+    def test_the_contents_are_checked_daily_even_without_a_new_base(self):
+        base, _ = self.start_archive()
+        archive = self.archive.stop()
+        self.cluster.stop()
+        a_day_in_four_seconds = [*self.shifted_clock("+0 x21600"), "FAKETIME_DONT_FAKE_MONOTONIC=0"]
+        archive.start(interval="10s", wrapper=a_day_in_four_seconds).wait_log("cannot follow the source")
+        with open(base, "r+b") as file:
+            file.seek(-8, os.SEEK_END)
+            file.write(bytes(8))
+        archive.wait_log(f"{base} is damaged")
+
+    def test_an_export_says_from_when_its_users_are(self):
+        base, _ = self.start_archive()
+        printed = run("export", self.archive.path, f"{self.archive.path}.db").stdout
+        self.assertIn(re.sub("[-:]", "", re.search(r"users and roles are from (\S+),", printed)[1]), base.name)
+
+
 class Retention(ArchiveCase):
-    def shifted_clock(self, offset):
-        """Returns a wrapper that shifts the wall clock."""
-        libraries = glob.glob("/usr/lib/*/faketime/libfaketime.so.1") or self.skipTest("needs faketime")
-        return ["env", f"LD_PRELOAD={libraries[0]}", f"FAKETIME={offset}", "FAKETIME_DONT_FAKE_MONOTONIC=1",
-                f"ASAN_OPTIONS={os.environ.get('ASAN_OPTIONS', '')}:verify_asan_link_order=0"]
-
-    def wait_segments(self, count=5):
-        """Waits for more segments, with each of which retention runs."""
-        goal = self.archive.files()[-1].number + count
-        self.archive.wait(f"{count} more files", lambda: self.archive.files()[-1].number >= goal)
-
     def test_old_files_expire_and_the_period_to_keep_stays_restorable(self):
         source, archive = self.start_source()
         archive.start("-base-interval", "200ms", "-keep", "1s").catch_up()
@@ -281,19 +300,19 @@ class Retention(ArchiveCase):
         self.assertIn("clock was set back", archive.status().stdout)
         self.assertEqual(archive.values(old), {"key": "x" * 100_000})
 
-    def test_a_damaged_base_lets_nothing_before_it_expire(self):
+    def test_a_damaged_base_does_not_let_the_one_before_it_expire(self):
         source, archive = self.start_source()
         relay = self.start_relay()
         good = source.put(b"key")
         archive.start("-base-interval", "100ms").wait("two bases", lambda: len(archive.bases()) > 1)
         archive.stop()
         flip(archive.bases()[-1].path, 0.5)
-        before = archive.files()
+        before = [file for file in archive.files() if file.number >= archive.bases()[-2].number]
         relay.disturb_bases(Relay.CUT)  # Otherwise a new base would take its place.
         archive.start("-keep", "100ms").wait_log("cannot save a base")
         self.wait_segments()
         archive.stop()
-        self.assertEqual(archive.files()[:len(before)], before)
+        self.assertLessEqual(set(before), set(archive.files()))
         archive.bases()[-1].path.rename(f"{archive.path}.damaged")
         self.assertEqual(archive.values(good), {"key": "value"})
 

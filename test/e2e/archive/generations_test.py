@@ -64,6 +64,12 @@ class GenerationsOfGraftd(ReplacedSource):
         self.assert_two_histories("revision 5 differs")
         self.assertIn("ambiguous", self.archive.refusal(7))
 
+    def test_an_equal_revision_without_history_does_not_hide_a_restore(self):
+        self.roll_back()
+        self.write("a=old", "b=new", "c=old", "last=same")
+        compact(self.source, 7)
+        self.assert_two_histories("keys at revision 7 differ")
+
     def test_changes_that_the_next_base_contradicts_are_read_only_on_request(self):
         archive = self.archive
         self.roll_back()

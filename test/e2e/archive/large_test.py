@@ -70,3 +70,22 @@ class LargeOnGraftd(ArchiveCase):
 
 class LargeOnEtcd(LargeOnGraftd):
     program = ETCD
+
+    def test_a_delete_of_140_megabytes_of_keys_is_archived_and_can_be_repeated(self):
+        source, archive = self.start_source()
+        archive.start().catch_up()
+        with GrpcConnection(source.http_port) as connection:
+            for number in range(140):
+                put_all(connection, [b"%03d" % number + b"k" * 1_000_000])
+        delete(source, b"0", range_end=b"9")
+        archive.catch_up(deadline_s=120).stop().start()
+        self.assert_complete()
+
+    def test_a_revision_that_is_far_larger_than_the_store_is_left_to_a_base(self):
+        source, archive = self.start_source("--max-request-bytes=200000000", "--max-txn-ops=1000")
+        archive.start().catch_up()
+        with GrpcConnection(source.http_port) as connection:
+            revision = put_all(connection, (b"%d" % number for number in range(140)), b"v" * 1_000_000)
+        spans = archive.catch_up(deadline_s=120).spans()
+        self.assertIn(f"revision {revision} was much larger", spans[-1].get("gap_reason", ""))
+        self.assertEqual(spans[-1]["last_revision"], revision)

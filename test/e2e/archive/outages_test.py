@@ -135,6 +135,25 @@ class OutagesOfGraftd(ArchiveCase):
         if self.program != ETCD:  # Since 3.5, etcd answers the read AuthStatus through its Raft log.
             self.assertEqual(source.call("maintenance/status")["raftIndex"], index)
 
+    def test_reconnecting_to_a_quiet_compacted_source_makes_no_gap_and_no_base(self):
+        source, archive = self.start_source()
+        archive.start().catch_up().stop().start().catch_up()  # An empty store has no history either.
+        source.call("lease/grant", ID=7, TTL=3600)
+        source.put(b"\0leased", lease=7)
+        revision = source.put(b"key")
+        archive.catch_up()
+        compact(source, revision)
+        for _ in range(3):
+            self.cluster.stop()
+            self.cluster.run(self.program)
+            archive.catch_up()
+        archive.stop()
+        source.put(b"while it was away")
+        archive.start()
+        self.assert_complete()
+        self.assertEqual(len(archive.bases()), 1)
+        self.assertNotIn("waiting to spare", archive.log())
+
     def test_an_outage_beyond_the_history_of_the_source_leaves_a_gap(self):
         source, archive = self.start_source()
         archive.start().catch_up()

@@ -1,3 +1,4 @@
+#include "store/archive/archiver_state.hpp"
 #include "store/archive/writer.hpp"
 
 #include <doctest/doctest.h>
@@ -88,6 +89,50 @@ TEST_CASE("an outage or a wrong clock lets nothing expire") {
   files.segment(5, 5, 0).base(5, 0).segment(5, 9, 1).base(9, 1).segment(9, 9, 2);
   CHECK(files.expired(1'000'000) == 0);
   CHECK(files.expired(-1'000'000) == 0);
+}
+
+TEST_CASE("retention cuts only at an intact base") {
+  Files files;
+  files.segment(5, 5, 0).base(5, 0).segment(5, 9, 1).base(9, 1).segment(9, 12, 2).base(12, 2);
+  const std::vector<std::uint64_t> sizes(6, 10);
+  CHECK(find_cut(files.all, sizes, {.bytes_max = 59}).expired == 3);
+  CHECK(find_cut(files.all, sizes, {.bytes_max = 59}, {4}).expired == 5);
+  CHECK(find_cut(files.all, sizes, {.bytes_max = 1}, {4, 6}).expired == 0);
+}
+
+TEST_CASE("whichever has grown more of late is the one that fills the disk") {
+  // Each step has the sizes of the archive and of all other files, on a disk of 1000 bytes.
+  const auto blames_others = [](const std::vector<std::pair<std::uint64_t, std::uint64_t>>& steps) {
+    std::optional<OthersGrowth> growth;
+    for (const auto& [archive, others] : steps) {
+      const DiskSpace disk{1000, archive + others, 1000 - archive - others};
+      if (!growth) {
+        growth.emplace(disk, archive, 100);
+      }
+      growth->observe(disk, archive);
+    }
+    return growth->is_significant();
+  };
+  CHECK_FALSE(blames_others({{0, 700}, {200, 700}}));
+  CHECK_FALSE(blames_others({{0, 0}, {10, 300}, {600, 300}}));
+  CHECK(blames_others({{0, 0}, {600, 0}, {600, 300}}));
+  CHECK_FALSE(blames_others({{0, 0}, {600, 0}, {600, 300}, {600, 0}}));
+  CHECK_FALSE(blames_others({{600, 300}, {500, 300}, {560, 340}}));
+  CHECK(blames_others({{600, 300}, {500, 300}, {560, 340}, {460, 340}, {520, 380}}));
+  CHECK_FALSE(blames_others({{990, 10}}));
+  CHECK(blames_others({{700, 210}}));
+}
+
+TEST_CASE("a delay doubles up to its limit, whatever the clock does") {
+  using std::chrono::hours;
+  const auto delay = [](std::uint64_t attempts, std::int64_t now) {
+    return Backoff{attempts, hour(0)}.remaining(hour(now), hours(1), hours(10)) / hours(1);
+  };
+  CHECK(delay(1, 0) == 0);
+  CHECK(delay(2, 0) == 1);
+  CHECK(delay(5, 3) == 5);
+  CHECK(delay(UINT64_MAX, 0) == 10);
+  CHECK(delay(5, -1000) == 0);
 }
 
 TEST_CASE("a segment returns what was written, and any damage is noticed") {

@@ -55,7 +55,6 @@ TEST_CASE("a skipped or repeated revision breaks the history, and keeps the earl
 
 TEST_CASE("a source continues the archive only if it repeats its last revisions") {
   CHECK_THROWS_AS(Follower(tail_of(8, 10), {9}), HistoryBreak);
-  CHECK_THROWS_AS(Follower(Tail{{10}, second(0)}, {10}), HistoryBreak);
   for (std::uint64_t different = 7; different <= 11; ++different) {
     Follower follower(tail_of(8, 10), {11});
     CHECK(follower.watch_start() == Revision{7});
@@ -77,15 +76,41 @@ TEST_CASE("a source continues the archive only if it repeats its last revisions"
   }
 }
 
-TEST_CASE("a compaction shortens the overlap, but must leave some") {
+TEST_CASE("a compaction shortens the overlap") {
   Follower follower(tail_of(5, 10), {12});
   CHECK_THROWS_AS(Follower(follower).on_compacted({11}), HistoryBreak);
-  CHECK_THROWS_AS(Follower(follower).on_compacted({10}), HistoryBreak);
   follower.on_compacted({9});
   CHECK(follower.watch_start() == Revision{9});
   CHECK_FALSE(follower.is_verified());
   deliver(follower, 10, second(1), "old");  // The compaction has removed revision 9, a delete.
   CHECK(follower.is_verified());
+}
+
+TEST_CASE("without an overlap, a source continues the archive only if it has the same keys") {
+  Follower compacted(tail_of(5, 10), {10});
+  CHECK_FALSE(compacted.needs_comparison());
+  compacted.on_compacted({10});
+  for (Follower follower : {compacted, Follower(Tail{{10}, second(0)}, {10})}) {
+    follower.on_read({10}, second(5));
+    CHECK(follower.needs_comparison());
+    CHECK(follower.time() == second(0));
+    CHECK_THROWS_AS(Follower(follower).on_comparison(false), HistoryBreak);
+    follower.on_comparison(true);
+    CHECK(follower.time() == second(5));
+    CHECK(follower.watch_start() == Revision{10});
+    deliver(follower, 11, second(6), "x");
+    CHECK(follower.take().values == "x");
+  }
+}
+
+TEST_CASE("only a new revision takes memory until it ends") {
+  Follower follower(tail_of(10, 10), {11});
+  follower.on_change(put_at(10), "old", second(1));
+  CHECK(follower.partial_bytes() == 0);
+  follower.on_change(put_at(11), "new", second(1));
+  CHECK(follower.partial_bytes() == Follower::change_bytes("a", 3));
+  follower.on_response_end();
+  CHECK(follower.partial_bytes() == 0);
 }
 
 TEST_CASE("the archive is complete only up to a read that the watch has reached") {
@@ -143,6 +168,9 @@ TEST_CASE("a generation never mixes two histories of a source that is restored a
         Follower follower(tail, {source.size() - 1});
         if (follower.watch_start().value < compacted) {
           follower.on_compacted({compacted});
+        }
+        if (follower.needs_comparison()) {
+          follower.on_comparison(source[tail.revision.value] == archived.back());
         }
         for (auto revision = follower.watch_start().value; revision < source.size(); ++revision) {
           deliver(follower, revision, second(1), source[revision]);
