@@ -112,7 +112,7 @@ struct Shared {
   std::optional<HistoryBreak> history_break{};  // If set, the next connection begins a generation.
   // graftd limits the size of a response, and etcd is slow with fragments.
   bool needs_fragments = false;
-  bool may_need_tls = !settings.source.certificates;  // Until the source has been followed.
+  bool may_need_tls = !settings.source.certificates;  // Until the source has responded.
 
   void report_error(const std::string& text,
                     const HostPort& endpoint,
@@ -158,7 +158,6 @@ class Session {
       if (follower_->is_verified()) {
         if (!has_followed_) {
           has_followed_ = true;
-          shared_.may_need_tls = false;
           logging::log_info("following the source",
                             {{"endpoint", to_string(endpoint_)}, {"revision", published_.value}});
         }
@@ -167,7 +166,11 @@ class Session {
       const auto awaited = base_job_ ? base_job_->awaited_revision() : std::nullopt;
       if (Clock::now() >= next_segment_ || follower_->batch_bytes() >= segment_bytes_target ||
           (awaited && follower_->revision() >= *awaited)) {
+        const WallInstant previous_time = published_time_;
         publish();
+        if (published_time_ > previous_time) {
+          destination_.on_progress();
+        }
       }
     }
   }
@@ -241,6 +244,7 @@ class Session {
     const WallInstant time = wall_now();
     const pb::ResponseHeader header = read_revision();
     const Revision revision = to_revision(header.revision());
+    shared_.may_need_tls = false;
     destination_.reload();
     check_cluster(header.cluster_id());
     const bool is_new = writer_.files().empty() || shared_.history_break;
@@ -270,6 +274,7 @@ class Session {
                                     time);
       shared_.history_break.reset();
     }
+    next_segment_ = Clock::now() + settings_.interval;
   }
 
   // Returns what `read` makes of the archive. A generation ends if its files cannot be read.
@@ -461,8 +466,9 @@ class Session {
       return;
     }
     const auto source_bytes = static_cast<std::uint64_t>(read_status().dbsize());
-    if (destination_.try_start_base(std::min(source_bytes, json_safe_limit))) {
-      base_job_.emplace(writer_, settings_.source, endpoint_, follower_->revision());
+    if (auto file = destination_.try_start_base(std::min(source_bytes, json_safe_limit))) {
+      base_job_.emplace(
+          writer_, std::move(file), settings_.source, endpoint_, follower_->revision());
     }
   }
 
@@ -509,6 +515,9 @@ class Session {
       follower_.reset();
       throw;
     }
+    if (!batch.changes.empty()) {
+      destination_.on_progress();
+    }
     published_ = follower_->revision();
     published_time_ = follower_->time();
   }
@@ -534,7 +543,7 @@ class Session {
   std::optional<Duration> clock_offset_;
   Clock::time_point next_base_poll_ = Clock::now();
   Clock::time_point next_read_ = Clock::now();
-  Clock::time_point next_segment_ = Clock::now() + settings_.interval;
+  Clock::time_point next_segment_;
   Clock::time_point last_progress_ = Clock::now();
 };
 
@@ -611,7 +620,7 @@ void run_archiver(const Settings& settings,
     session.reset();
     std::this_thread::sleep_for(attempts > endpoints.size() ? read_interval : tick);
   }
-  store::archive::remove_archiver_state(settings.directory);
+  shared.destination.on_clean_stop();
 }
 
 }  // namespace graftd::archive

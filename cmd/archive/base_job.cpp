@@ -13,12 +13,13 @@
 namespace graftd::archive {
 
 BaseJob::BaseJob(const store::archive::Writer& writer,
+                 std::unique_ptr<store::PrivateFileWriter> file,
                  const etcdclient::Options& source,
                  const HostPort& endpoint,
                  Revision revision)
     : directory_(writer.path()),
       reserve_bytes_(writer.reserve_bytes()),
-      file_(writer.create_base()),
+      file_(std::move(file)),
       step_(std::async(std::launch::async, &BaseJob::download, this, source, endpoint, revision)) {}
 
 void BaseJob::throw_if_canceled() const {

@@ -19,8 +19,9 @@ namespace graftd::archive {
 // that the source was not restored in between.
 class BaseJob {
  public:
-  // Starts the download. `revision` is the latest one that the watch has delivered.
+  // Starts the download into `file`. `revision` is the latest one that the watch has delivered.
   BaseJob(const store::archive::Writer& writer,
+          std::unique_ptr<store::PrivateFileWriter> file,
           const etcdclient::Options& source,
           const HostPort& endpoint,
           Revision revision);

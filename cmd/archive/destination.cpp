@@ -37,13 +37,17 @@ Destination::Destination(const Settings& settings,
     : settings_(settings),
       measurements_(measurements),
       is_stopping_(is_stopping),
+      state_(store::archive::load_archiver_state(settings.directory)),
       writer_(settings.directory,
               settings.retention,
-              [this](store::archive::Removal removal) { report_removal(removal); }),
-      state_(store::archive::load_archiver_state(settings.directory)) {
-  if (!state_.conditions.empty()) {  // They are found again if they still hold.
-    state_.conditions.clear();
-    save_state();
+              state_.others,
+              [this](store::archive::Removal removal) { report_removal(removal); }) {
+  for (const Condition found_again :
+       {Condition::paused, Condition::base_postponed, Condition::damaged}) {
+    clear(found_again);
+  }
+  for (const auto& [condition, clause] : state_.conditions) {
+    measurements_.conditions.at(static_cast<std::size_t>(condition)) = true;
   }
   survey();
   if (newest_base_) {
@@ -52,9 +56,21 @@ Destination::Destination(const Settings& settings,
   }
 }
 
+void Destination::on_clean_stop() {
+  if (state_.conditions.empty()) {
+    store::archive::remove_archiver_state(writer_.path());
+  } else {
+    state_ = {.conditions = state_.conditions};
+    save_state();
+  }
+}
+
 // ---- Reports ----
 
-void Destination::save_state() const { save_archiver_state(writer_.path(), state_); }
+void Destination::save_state() {
+  state_.others = writer_.others();
+  save_archiver_state(writer_.path(), state_);
+}
 
 void Destination::count_attempt(store::archive::Backoff& backoff) {
   ++backoff.attempts;
@@ -87,7 +103,7 @@ std::string Destination::describe(const NoRoom& shortage) const {
     case NoRoom::Cause::other_programs:
       return fmt::format(
           "other programs have filled the disk, of which {} must stay free; free some space, "
-          "enlarge the disk, or lower -disk-reserve",
+          "enlarge the disk, lower -disk-reserve, or shrink the archive with -max-size",
           reserve);
     case NoRoom::Cause::no_inodes:
       return "the disk is running out of inodes; enlarge the disk";
@@ -193,7 +209,12 @@ void Destination::finish_check() {
   std::optional<std::string> damage;
   try {
     damage = check_.get();
-  } catch (const std::runtime_error&) {  // The next listing notices if files are gone.
+  } catch (const std::runtime_error& error) {
+    next_contents_check_ = Clock::now();
+    if (!is_stopping_) {
+      logging::log_persistent_warning("cannot check the files; retrying",
+                                      {{"error", error.what()}});
+    }
     return;
   }
   if (!newest_base_ || newest_base_->number != checked_base_) {
@@ -225,6 +246,13 @@ void Destination::on_watch_started() { count_attempt(state_.watches); }
 
 void Destination::on_watch_ended() { state_.watches.since = net::wall_now(); }
 
+void Destination::on_progress() {
+  if (state_.watches.attempts > 0) {
+    state_.watches = {};
+    save_state();
+  }
+}
+
 void Destination::pause(const NoRoom& shortage) {
   awaited_bytes_ = shortage.needed_bytes;
   const std::string reason = describe(shortage);
@@ -242,10 +270,6 @@ void Destination::begin_generation(const store::archive::SegmentHeader& header,
 void Destination::add_segment(const store::archive::Batch& batch, WallInstant time) {
   writer_.add_segment(batch, time);
   survey();
-  if (state_.watches.attempts > 0) {
-    state_.watches = {};
-    save_state();
-  }
   try {
     writer_.remove_expired();
   } catch (const std::runtime_error& error) {  // That is no reason to fetch anything again.
@@ -297,7 +321,7 @@ bool Destination::is_regular_base_due(std::uint64_t users_version, WallInstant n
 
 // graftd's snapshot is larger than the size that it reports, by up to the padding of each page. The
 // margin is for the segments that are written meanwhile.
-bool Destination::try_start_base(std::uint64_t source_bytes) {
+std::unique_ptr<store::PrivateFileWriter> Destination::try_start_base(std::uint64_t source_bytes) {
   const std::uint64_t overhead_max = 2 * source_bytes + (1 << 20);
   const std::uint64_t base_bytes = source_bytes + std::min(snapshot_overhead_, overhead_max);
   const std::uint64_t margin_bytes = base_bytes / 16;
@@ -311,12 +335,12 @@ bool Destination::try_start_base(std::uint64_t source_bytes) {
       logging::log_warning("postponed a base that does not fit; segments continue",
                            {{"size", size}, {"reason", reason}});
     }
-    return false;
+    return nullptr;
   }
   clear(Condition::base_postponed);
   source_bytes_ = source_bytes;
   count_attempt(state_.snapshots);
-  return true;
+  return writer_.create_base(base_bytes);
 }
 
 void Destination::on_base_ended(const BaseJob& job) {

@@ -7,6 +7,7 @@
 #include <atomic>
 #include <chrono>
 #include <future>
+#include <memory>
 #include <optional>
 #include <string>
 
@@ -23,6 +24,9 @@ class Destination {
               const std::atomic<bool>& is_stopping);
 
   const store::archive::Writer& writer() const { return writer_; }
+
+  // Ends all delays, so that an operator's restart tries again at once.
+  void on_clean_stop();
 
   // Lists the files again. Call it only between watches.
   void reload();
@@ -43,6 +47,9 @@ class Destination {
   void on_watch_started();
   void on_watch_ended();
 
+  // Ends the delay, because a watch has led to a segment with changes or has lasted an interval.
+  void on_progress();
+
   // Reports that a segment does not fit. A later prepare_watch() ends the pause.
   void pause(const store::archive::NoRoom& shortage);
 
@@ -57,9 +64,9 @@ class Destination {
   // Returns true if a base is needed and its delay is over. `users_version` is the source's.
   bool is_base_due(std::uint64_t users_version);
 
-  // Returns true and counts the attempt if there is room for the snapshot of a database of
-  // `source_bytes`. Otherwise reports that the base is postponed.
-  bool try_start_base(std::uint64_t source_bytes);
+  // Returns a file and counts the attempt if there is room for the snapshot of a database of
+  // `source_bytes`. Otherwise reports that the base is postponed, and returns null.
+  std::unique_ptr<store::PrivateFileWriter> try_start_base(std::uint64_t source_bytes);
 
   // Handles the end of that attempt, with or without a base.
   void on_base_ended(const BaseJob& job);
@@ -82,13 +89,13 @@ class Destination {
   bool raise(Condition condition, const std::string& clause);
   bool clear(Condition condition);
   void count_attempt(store::archive::Backoff& backoff);
-  void save_state() const;
+  void save_state();
 
   const Settings& settings_;
   Measurements& measurements_;
   const std::atomic<bool>& is_stopping_;
-  store::archive::Writer writer_;
   store::archive::ArchiverState state_;
+  store::archive::Writer writer_;
   std::optional<store::archive::ArchiveFile> newest_base_;  // If the last span has one.
   std::uint64_t awaited_bytes_ = 1;      // The size of the segment that did not fit.
   std::uint64_t source_bytes_ = 0;       // At the latest attempt to save a base.

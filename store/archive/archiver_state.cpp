@@ -50,6 +50,11 @@ ArchiverState load_archiver_state(const std::string& directory) {
     ArchiverState state{.watches = to_backoff(json.at("watches")),
                         .snapshots = to_backoff(json.at("snapshots")),
                         .replacements = to_backoff(json.at("replacements"))};
+    if (const boost::json::value* others = json.as_object().if_contains("others")) {
+      state.others = {others->at("peak_bytes").to_number<std::uint64_t>(),
+                      others->at("room_bytes").to_number<std::uint64_t>(),
+                      others->at("taken_bytes").to_number<std::uint64_t>()};
+    }
     for (std::size_t i = 0; i < condition_names.size(); ++i) {
       if (const boost::json::value* clause = json.as_object().if_contains(condition_names[i])) {
         state.conditions[static_cast<Condition>(i)] = clause->as_string();
@@ -65,6 +70,11 @@ void save_archiver_state(const std::string& directory, const ArchiverState& stat
   boost::json::object json{{"watches", to_json(state.watches)},
                            {"snapshots", to_json(state.snapshots)},
                            {"replacements", to_json(state.replacements)}};
+  if (state.others) {
+    json["others"] = {{"peak_bytes", state.others->peak_bytes},
+                      {"room_bytes", state.others->room_bytes},
+                      {"taken_bytes", state.others->taken_bytes}};
+  }
   for (const auto& [condition, clause] : state.conditions) {
     json[condition_names.at(static_cast<std::size_t>(condition))] = clause;
   }

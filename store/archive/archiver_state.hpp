@@ -1,15 +1,18 @@
 #pragma once
 
 #include "core/types.hpp"
+#include "store/archive/disk_space.hpp"
 
 #include <array>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 
-// What a running archiver tells `status`, and its successor after a crash. It is in the file
-// DIR/archiver.tmp, which a clean stop removes. No restore needs it, and a copy leaves it out.
+// What a running archiver tells `status`, and its successor. It is in the file
+// DIR/archiver.tmp, which a clean stop removes unless a condition holds. No restore needs it, and a
+// copy leaves it out.
 
 namespace graftd::store::archive {
 
@@ -40,6 +43,7 @@ struct ArchiverState {
   Backoff watches{};       // The watches since a segment last advanced the archive.
   Backoff snapshots{};     // The downloads since a base was last published.
   Backoff replacements{};  // The bases after a gap or damage, since the last regular one.
+  std::optional<OthersGrowth> others{};
   std::map<Condition, std::string> conditions{};  // Each has a clause for the operator.
 };
 

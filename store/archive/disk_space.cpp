@@ -36,23 +36,26 @@ std::uint64_t allocated_bytes(std::uint64_t bytes) {
   return (bytes + block_bytes - 1) / block_bytes * block_bytes;
 }
 
-OthersGrowth::OthersGrowth(const DiskSpace& disk,
-                           std::uint64_t archive_bytes,
-                           std::uint64_t reserve_bytes)
-    : peak_bytes_(archive_bytes), room_bytes_(archive_bytes + disk.available_bytes) {
+OthersGrowth OthersGrowth::estimate(const DiskSpace& disk,
+                                    std::uint64_t archive_bytes,
+                                    std::uint64_t reserve_bytes) {
+  OthersGrowth growth{.peak_bytes = archive_bytes,
+                      .room_bytes = archive_bytes + disk.available_bytes};
   if (disk.available_bytes < reserve_bytes) {
     const std::uint64_t others_bytes = excess(disk.used_bytes, archive_bytes);
-    taken_bytes_ = std::min(others_bytes, reserve_bytes - disk.available_bytes + tolerance_bytes());
+    growth.taken_bytes =
+        std::min(others_bytes, reserve_bytes - disk.available_bytes + growth.tolerance_bytes());
   }
+  return growth;
 }
 
 void OthersGrowth::observe(const DiskSpace& disk, std::uint64_t archive_bytes) {
-  const std::uint64_t room_bytes = archive_bytes + disk.available_bytes;
-  taken_bytes_ = excess(taken_bytes_ + room_bytes_, room_bytes);
-  room_bytes_ = room_bytes;
-  if (archive_bytes > peak_bytes_) {
-    taken_bytes_ = excess(taken_bytes_, archive_bytes - peak_bytes_);
-    peak_bytes_ = archive_bytes;
+  const std::uint64_t new_room_bytes = archive_bytes + disk.available_bytes;
+  taken_bytes = excess(taken_bytes + room_bytes, new_room_bytes);
+  room_bytes = new_room_bytes;
+  if (archive_bytes > peak_bytes) {
+    taken_bytes = excess(taken_bytes, archive_bytes - peak_bytes);
+    peak_bytes = archive_bytes;
   }
 }
 

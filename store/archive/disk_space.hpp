@@ -44,24 +44,25 @@ struct NoRoom : std::runtime_error {
 //
 // It counts the bytes that other programs have taken. Growth of the archive beyond its largest size
 // so far is deducted, since whichever has grown more of late is the one that fills the disk.
-class OthersGrowth {
- public:
+struct OthersGrowth {
+  // Begins to count without earlier observations.
   // The archiver never enters its reserve. So if the disk is already that full, other programs are
   // responsible, unless they have hardly any files there.
-  OthersGrowth(const DiskSpace& disk, std::uint64_t archive_bytes, std::uint64_t reserve_bytes);
+  static OthersGrowth estimate(const DiskSpace& disk,
+                               std::uint64_t archive_bytes,
+                               std::uint64_t reserve_bytes);
 
   void observe(const DiskSpace& disk, std::uint64_t archive_bytes);
 
   // Returns true if other programs have taken more than a tenth of the archive's largest size.
   // Without that tolerance, one line in a log file would stop an archive that is at its limit.
-  bool is_significant() const { return taken_bytes_ > tolerance_bytes(); }
+  bool is_significant() const { return taken_bytes > tolerance_bytes(); }
 
- private:
-  std::uint64_t tolerance_bytes() const { return peak_bytes_ / 10; }
+  std::uint64_t tolerance_bytes() const { return peak_bytes / 10; }
 
-  std::uint64_t peak_bytes_;
-  std::uint64_t room_bytes_;  // The archive plus the free space, as last observed.
-  std::uint64_t taken_bytes_ = 0;
+  std::uint64_t peak_bytes = 0;
+  std::uint64_t room_bytes = 0;  // The archive plus the free space, as last observed.
+  std::uint64_t taken_bytes = 0;
 };
 
 // Returns `a` - `b`, or 0 if `b` is larger.

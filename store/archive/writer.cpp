@@ -89,6 +89,7 @@ Cut find_cut(std::span<const ArchiveFile> files,
 
 Writer::Writer(const std::string& path,
                Retention retention,
+               const std::optional<OthersGrowth>& others,
                std::function<void(Removal)> on_removal)
     : directory_(path),
       retention_(retention),
@@ -110,7 +111,7 @@ Writer::Writer(const std::string& path,
   }
   reload();
   disk_ = measure_disk(path);
-  others_.emplace(disk_, disk_bytes(), reserve_bytes());
+  others_ = others.value_or(OthersGrowth::estimate(disk_, disk_bytes(), reserve_bytes()));
 }
 
 // If a segment is damaged, read_tail() fails too, and the next generation needs no previous hash.
@@ -229,9 +230,12 @@ void Writer::commit(PrivateFileWriter& output, ArchiveFile file) {
   sizes_.push_back(size);
 }
 
-std::unique_ptr<PrivateFileWriter> Writer::create_base() const {
-  return std::make_unique<PrivateFileWriter>(
-      directory_.path_of(files_.back().generation + "/base"));
+std::unique_ptr<PrivateFileWriter> Writer::create_base(std::uint64_t size) {
+  auto file =
+      std::make_unique<PrivateFileWriter>(directory_.path_of(files_.back().generation + "/base"));
+  base_path_ = file->flush();
+  base_bytes_ = size;
+  return file;
 }
 
 void Writer::add_base(PrivateFileWriter& file, ArchiveFile base, std::uint64_t users_version) {
@@ -243,7 +247,14 @@ void Writer::add_base(PrivateFileWriter& file, ArchiveFile base, std::uint64_t u
 
 void Writer::measure() {
   disk_ = measure_disk(path());
-  others_->observe(disk_, disk_bytes());
+  std::uint64_t own_bytes = disk_bytes();
+  std::error_code has_no_base;
+  const std::uint64_t received_bytes = std::filesystem::file_size(base_path_, has_no_base);
+  if (!has_no_base) {
+    own_bytes += std::max(base_bytes_, received_bytes);
+    disk_.available_bytes = excess(disk_.available_bytes, excess(base_bytes_, received_bytes));
+  }
+  others_.observe(disk_, own_bytes);
 }
 
 // A lack of inodes counts as one byte, because the removal of any files ends it.
@@ -258,7 +269,7 @@ NoRoom::Cause Writer::shortage_cause() const {
     return files_.size() < disk_.used_inodes / 2 ? NoRoom::Cause::other_programs
                                                  : NoRoom::Cause::no_inodes;
   }
-  return others_->is_significant() ? NoRoom::Cause::other_programs : NoRoom::Cause::disk_too_small;
+  return others_.is_significant() ? NoRoom::Cause::other_programs : NoRoom::Cause::disk_too_small;
 }
 
 void Writer::make_room(std::uint64_t size) {
@@ -277,9 +288,10 @@ void Writer::make_room(std::uint64_t size) {
 }
 
 // A base may have been damaged since it was saved. The older files then stay until a later base
-// lets them expire.
+// lets them expire. A removal that keeps failing must not read the base each time.
 bool Writer::verify_cut(const Cut& cut) {
-  if (is_intact_base(directory_.path_of(cut.base->name()))) {
+  if (files_[cut.expired].number == announced_number_ ||
+      is_intact_base(directory_.path_of(cut.base->name()))) {
     return true;
   }
   damaged_bases_.insert(cut.base->number);
@@ -307,23 +319,25 @@ void Writer::drop_history(std::uint64_t wanted_bytes) {
 }
 
 // An empty segment records the new oldest number, so that `verify` can tell a removal from a loss.
-void Writer::announce_removal() {
+void Writer::announce_removal(std::uint64_t oldest_number) {
+  if (oldest_number == announced_number_) {
+    return;
+  }
+  header_.oldest_number = oldest_number;
   if (const ArchiveFile* last = last_segment()) {
     ArchiveFile file{
         .generation = last->generation, .from = last->to, .to = last->to, .time = last->time};
     const std::string bytes = encode(file, next_header(), {});
     write_segment(file, bytes);
   }
+  announced_number_ = oldest_number;
 }
 
 // The announcement comes first in case of a crash, unless the disk is too full for it.
 void Writer::remove_oldest(std::size_t count) {
-  header_.oldest_number = files_[count].number;
-  bool is_announced = true;
   try {
-    announce_removal();
-  } catch (const std::runtime_error&) {
-    is_announced = false;
+    announce_removal(files_[count].number);
+  } catch (const std::runtime_error&) {  // It is tried again below.
   }
   for (std::size_t i = 0; i < count; ++i) {
     std::filesystem::remove(directory_.path_of(files_[i].name()));
@@ -333,9 +347,7 @@ void Writer::remove_oldest(std::size_t count) {
   }
   files_.erase(files_.begin(), files_.begin() + static_cast<std::ptrdiff_t>(count));
   sizes_.erase(sizes_.begin(), sizes_.begin() + static_cast<std::ptrdiff_t>(count));
-  if (!is_announced) {
-    announce_removal();
-  }
+  announce_removal(files_.front().number);
   measure();
 }
 

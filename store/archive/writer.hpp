@@ -49,8 +49,12 @@ enum class Removal : std::uint8_t { expired, no_room };
 class Writer {
  public:
   // Creates and locks the directory, and removes the temporary files of an earlier writer.
-  // `on_removal` is called after each removal of the oldest files.
-  Writer(const std::string& path, Retention retention, std::function<void(Removal)> on_removal);
+  // `on_removal` is called after each removal of the oldest files. `others` is the last result of
+  // others() of an earlier writer, if that is known.
+  Writer(const std::string& path,
+         Retention retention,
+         const std::optional<OthersGrowth>& others,
+         std::function<void(Removal)> on_removal);
 
   // Lists the files again, since an operator may have replaced or removed some.
   void reload();
@@ -70,6 +74,8 @@ class Writer {
 
   // Returns the size to which the disk lets the archive grow, in bytes.
   std::uint64_t room_bytes() const;
+
+  const OthersGrowth& others() const { return others_; }
 
   // Makes sure that a file of `size` bytes leaves the reserve free. It drops the oldest history for
   // that, unless other programs are filling the disk or dropping would not be enough.
@@ -93,8 +99,8 @@ class Writer {
   // Requires: the newest generation has a segment.
   void add_segment(const Batch& batch, WallInstant time);
 
-  // Returns a temporary file in the newest generation, to receive a base.
-  std::unique_ptr<PrivateFileWriter> create_base() const;
+  // Returns a temporary file in the newest generation, to receive a base of about `size` bytes.
+  std::unique_ptr<PrivateFileWriter> create_base(std::uint64_t size);
 
   // Publishes `file`, whose revisions and time `base` has. Requires: the segments have reached it.
   void add_base(PrivateFileWriter& file, ArchiveFile base, std::uint64_t users_version);
@@ -111,7 +117,7 @@ class Writer {
   NoRoom::Cause shortage_cause() const;
   bool verify_cut(const Cut& cut);
   void drop_history(std::uint64_t wanted_bytes);
-  void announce_removal();
+  void announce_removal(std::uint64_t oldest_number);
   void remove_oldest(std::size_t count);
 
   DataDirectory directory_;
@@ -122,8 +128,11 @@ class Writer {
   std::vector<std::uint64_t> sizes_;       // Of files_.
   SegmentHeader header_;                   // Its previous_hash is the one for the next segment.
   std::set<std::uint64_t> damaged_bases_;  // Their numbers.
-  DiskSpace disk_;                         // As last measured.
-  std::optional<OthersGrowth> others_;     // Set by the constructor.
+  std::uint64_t announced_number_ = 0;     // The oldest file that the latest removal leaves.
+  DiskSpace disk_;  // As last measured, without the room that a temporary base will still take.
+  OthersGrowth others_;
+  std::string base_path_;         // Of the latest temporary base, which may be gone.
+  std::uint64_t base_bytes_ = 0;  // Its expected size.
 };
 
 }  // namespace graftd::store::archive

@@ -4,7 +4,7 @@ import os
 import shutil
 import subprocess
 
-from e2e.archive.archive_case import ArchiveCase, compact, values_of
+from e2e.archive.archive_case import ArchiveCase, compact, strace, values_of
 from harness import SmallDisk
 
 MIB = 1 << 20
@@ -55,6 +55,7 @@ class Reserve(ArchiveCase):
         self.assert_reported("history_shortened", "lower -keep", "Warning: the oldest history was dropped early")
         self.assert_complete()
         self.assertGreater(len(archive.bases()), 4)
+        self.assertIn("dropped early", archive.start().catch_up().stop().status().stdout)
         archive.start(*FAST_DAYS, "-keep", "100ms").wait_log("removed expired files")
         self.assertNotIn("Warning", archive.status().stdout)
 
@@ -92,6 +93,24 @@ class Reserve(ArchiveCase):
         self.assertIn("resuming", archive.log())
         self.assertEqual(archive.files()[:len(before)], before)
 
+    def test_only_the_operator_gives_room_to_a_program_that_stops_short_of_the_reserve(self):
+        before = self.save_bases(4)
+        archive = self.archive.start().catch_up()
+        self.disk.fill(RESERVE_BYTES + 20_000)
+        archive.wait_log("shrink the archive with -max-size")
+        archive.stop().start().wait("another pause", lambda: "paused until" in archive.last_log())
+        self.assertEqual(archive.files()[:len(before)], before)
+        archive.stop().start("-max-size", "3MiB")
+        self.assert_complete()
+
+    def test_a_removal_that_keeps_failing_takes_nothing_of_the_reserve(self):
+        before = self.save_bases(4)
+        archive = self.archive
+        archive.start("-disk-reserve", "13MiB", wrapper=strace(archive, "unlink,unlinkat", "error=EIO"))
+        archive.wait_log("Input/output error")
+        archive.wait("more attempts", lambda: archive.metric("graftd_archive_errors_total") > 3)
+        self.assertEqual(len(archive.files()), len(before) + 1)
+
     def test_a_program_that_takes_whatever_is_freed_cannot_eat_the_archive(self):
         archive = self.archive.start(*FAST_DAYS)
         archive.wait_log("dropped the oldest history")
@@ -103,7 +122,8 @@ class Reserve(ArchiveCase):
         archive = self.archive.start().catch_up()
         self.disk.fill()
         self.assert_reported("paused", "paused until", "Problem: the archiver has paused")
-        archive.stop()
+        self.disk.free()
+        archive.catch_up().stop()
         self.disk.fill()
         archive.start().wait("the status", lambda: "its disk is full" in archive.status("-max-lag", "100ms").stdout)
 

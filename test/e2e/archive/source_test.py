@@ -5,9 +5,9 @@ import os
 import subprocess
 import threading
 
-from e2e.archive.archive_case import ArchiveCase, Relay, strace
+from e2e.archive.archive_case import ArchiveCase, Relay, compact, strace
 from harness import ETCD, SmallDisk, gateway, require_program
-from harness.archive import read_metric
+from harness.archive import read_metric, revision_of
 
 BACKLOG_BYTES = 4_000_000
 OBSERVATION_S = 12
@@ -145,6 +145,13 @@ class FailingArchiver(ArchiveCase):
         relay.rule = lambda _, sent_bytes: Relay.HOLD if sent_bytes > BACKLOG_BYTES // 2 else Relay.PASS
         self.assertGreater(self.observe("-base-interval", "100ms", backlogs=0, snapshots=ATTEMPTS_MAX,
                                         disturb=kill_after_a_download), 1)
+
+    def test_a_connection_that_always_breaks_after_the_comparison_of_a_quiet_source(self):
+        self.skip_backlog()
+        compact(self.source, revision_of(self.source))
+        archive, relay = self.archive, self.start_relay()
+        relay.rule = lambda number, _: Relay.CUT if archive.last_log().count("following") > number else Relay.PASS
+        archive.start(interval="1h").wait_log("waiting to spare the source")
 
     def skip_backlog(self):
         """Archives the backlog, and so many later changes that no watch repeats it."""

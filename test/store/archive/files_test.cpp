@@ -107,7 +107,7 @@ TEST_CASE("whichever has grown more of late is the one that fills the disk") {
     for (const auto& [archive, others] : steps) {
       const DiskSpace disk{1000, archive + others, 1000 - archive - others};
       if (!growth) {
-        growth.emplace(disk, archive, 100);
+        growth = OthersGrowth::estimate(disk, archive, 100);
       }
       growth->observe(disk, archive);
     }
