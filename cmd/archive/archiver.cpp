@@ -209,6 +209,11 @@ class Session {
     return connection_.call<pb::StatusResponse>("Maintenance/Status", pb::StatusRequest());
   }
 
+  void read_source_size() {
+    const auto bytes = static_cast<std::uint64_t>(read_status().dbsize());
+    destination_.set_source_bytes(std::min(bytes, json_safe_limit));
+  }
+
   pb::ResponseHeader read_revision() {
     pb::RangeRequest request;
     request.set_key("graftd-archive");
@@ -461,12 +466,12 @@ class Session {
 
   void start_base_if_due() {
     next_base_poll_ = Clock::now() + settings_.interval;
+    read_source_size();
     base_users_version_ = read_users_version();
     if (!destination_.is_base_due(base_users_version_)) {
       return;
     }
-    const auto source_bytes = static_cast<std::uint64_t>(read_status().dbsize());
-    if (auto file = destination_.try_start_base(std::min(source_bytes, json_safe_limit))) {
+    if (auto file = destination_.try_start_base()) {
       base_job_.emplace(
           writer_, std::move(file), settings_.source, endpoint_, follower_->revision());
     }

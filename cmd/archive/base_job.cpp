@@ -9,6 +9,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <utility>
 
 namespace graftd::archive {
 
@@ -29,40 +30,52 @@ void BaseJob::throw_if_canceled() const {
 }
 
 // The snapshot can be larger than expected, and other programs can take the room meanwhile.
-void BaseJob::write(const etcdserverpb::SnapshotResponse& response) {
-  constexpr std::uint64_t measuring_interval_bytes = 1 << 20;
-  const std::uint64_t size = response.blob().size();
-  const std::uint64_t rest = size + std::min(response.remaining_bytes(), json_safe_limit);
-  if (base_.time == WallInstant{}) {
-    base_.time = net::wall_now();
-    snapshot_bytes_ = rest;
+void BaseJob::write(const std::string& bytes, std::uint64_t remaining_bytes) {
+  const std::uint64_t needed_bytes = reserve_bytes_ + bytes.size() + remaining_bytes;
+  if (store::archive::measure_disk(directory_).available_bytes < needed_bytes) {
+    throw std::runtime_error("the snapshot would not leave the disk's reserve free");
   }
-  if (size > allowed_bytes_) {
-    if (store::archive::measure_disk(directory_).available_bytes < reserve_bytes_ + rest) {
-      throw std::runtime_error("the snapshot would not leave the disk's reserve free");
-    }
-    allowed_bytes_ = size + measuring_interval_bytes;
-  }
-  allowed_bytes_ -= size;
-  file_->write(response.blob());
+  file_->write(bytes);
 }
 
-void BaseJob::download(const etcdclient::Options& source,
-                       const HostPort& endpoint,
-                       Revision revision) {
+// While etcd sends a snapshot, a defragmentation waits for it and blocks all writes. So another
+// thread writes the file, and this one can close the connection if the disk hangs.
+void BaseJob::receive(const etcdclient::Options& source, const HostPort& endpoint) {
   using Clock = std::chrono::steady_clock;
   // graftd reads its whole store once before it sends the first byte.
   constexpr Duration silence_max = std::chrono::minutes(5);
-  etcdclient::Connection connection(source, endpoint);
-  const auto stream = connection.start("Maintenance/Snapshot", etcdserverpb::SnapshotRequest());
+  constexpr std::size_t write_bytes = 1 << 20;
+  std::string unwritten;
+  std::future<void> writing;  // Its destructor waits, and so must run after the connection's.
   try {
+    etcdclient::Connection connection(source, endpoint);
+    const auto stream = connection.start("Maintenance/Snapshot", etcdserverpb::SnapshotRequest());
     for (auto deadline = Clock::now() + silence_max; Clock::now() < deadline; throw_if_canceled()) {
       const auto message =
           connection.transport().receive(stream, Clock::now() + std::chrono::milliseconds(100));
-      if (etcdserverpb::SnapshotResponse response; message && response.ParseFromString(*message)) {
-        write(response);
-        deadline = Clock::now() + silence_max;
+      etcdserverpb::SnapshotResponse response;
+      if (!message || !response.ParseFromString(*message)) {
+        continue;
       }
+      const std::uint64_t remaining_bytes = std::min(response.remaining_bytes(), json_safe_limit);
+      if (base_.time == WallInstant{}) {
+        base_.time = net::wall_now();
+        snapshot_bytes_ = response.blob().size() + remaining_bytes;
+      }
+      unwritten += response.blob();
+      if (unwritten.size() >= write_bytes) {
+        writing = std::async(std::launch::async,
+                             &BaseJob::write,
+                             this,
+                             std::exchange(unwritten, {}),
+                             remaining_bytes);
+        if (writing.wait_for(2 * source.timeout) != std::future_status::ready) {
+          throw std::runtime_error(
+              "the archive's disk has stalled; check it, or raise -command-timeout");
+        }
+        writing.get();
+      }
+      deadline = Clock::now() + silence_max;
     }
     throw std::runtime_error("the snapshot has stalled");
   } catch (const grpc::CallError& error) {
@@ -70,6 +83,13 @@ void BaseJob::download(const etcdclient::Options& source,
       throw;
     }
   }
+  write(unwritten, 0);
+}
+
+void BaseJob::download(const etcdclient::Options& source,
+                       const HostPort& endpoint,
+                       Revision revision) {
+  receive(source, endpoint);
   file_->sync();
   store::archive::reread_from_disk(file_->flush());
   const store::InputFile input(file_->flush());

@@ -54,7 +54,8 @@ class BaseJob {
 
  private:
   void download(const etcdclient::Options& source, const HostPort& endpoint, Revision revision);
-  void write(const etcdserverpb::SnapshotResponse& response);
+  void receive(const etcdclient::Options& source, const HostPort& endpoint);
+  void write(const std::string& bytes, std::uint64_t remaining_bytes);
   void compare();
   void throw_if_canceled() const;
 
@@ -62,7 +63,6 @@ class BaseJob {
   const std::uint64_t reserve_bytes_;
   std::unique_ptr<store::PrivateFileWriter> file_;
   std::atomic<std::uint64_t> snapshot_bytes_ = 0;
-  std::uint64_t allowed_bytes_ = 0;  // What may be written before the disk is measured again.
   std::optional<std::string> damage_;
   store::archive::ArchiveFile base_{.is_base = true};
   bool is_downloaded_ = false;

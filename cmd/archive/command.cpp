@@ -192,8 +192,8 @@ void declare_run_flags(cli::Command& command, RunFlags& flags) {
   command
       .option("disk-reserve",
               settings.retention.reserve_bytes,
-              "leave this much of the disk free (default: a tenth, within 512MiB and 4GiB, but at "
-              "most half)",
+              "leave this much of the disk free (default: enough for an etcd beside the archive, "
+              "but at most half)",
               [](const std::string& flag, const std::string& text) {
                 return std::optional(cli::parse_size(flag, text, std::uint64_t{1} << 50, 1 << 20));
               })

@@ -321,7 +321,8 @@ bool Destination::is_regular_base_due(std::uint64_t users_version, WallInstant n
 
 // graftd's snapshot is larger than the size that it reports, by up to the padding of each page. The
 // margin is for the segments that are written meanwhile.
-std::unique_ptr<store::PrivateFileWriter> Destination::try_start_base(std::uint64_t source_bytes) {
+std::unique_ptr<store::PrivateFileWriter> Destination::try_start_base() {
+  const std::uint64_t source_bytes = writer_.source_bytes();
   const std::uint64_t overhead_max = 2 * source_bytes + (1 << 20);
   const std::uint64_t base_bytes = source_bytes + std::min(snapshot_overhead_, overhead_max);
   const std::uint64_t margin_bytes = base_bytes / 16;
@@ -338,7 +339,6 @@ std::unique_ptr<store::PrivateFileWriter> Destination::try_start_base(std::uint6
     return nullptr;
   }
   clear(Condition::base_postponed);
-  source_bytes_ = source_bytes;
   count_attempt(state_.snapshots);
   return writer_.create_base(base_bytes);
 }
@@ -346,7 +346,7 @@ std::unique_ptr<store::PrivateFileWriter> Destination::try_start_base(std::uint6
 void Destination::on_base_ended(const BaseJob& job) {
   state_.snapshots.since = net::wall_now();
   if (job.snapshot_bytes() > 0) {
-    snapshot_overhead_ = excess(job.snapshot_bytes(), source_bytes_);
+    snapshot_overhead_ = excess(job.snapshot_bytes(), writer_.source_bytes());
   }
 }
 

@@ -54,6 +54,8 @@ class Destination {
   void pause(const store::archive::NoRoom& shortage);
 
   // See the methods of Writer. Each segment also removes the files that have expired.
+  void set_source_bytes(std::uint64_t bytes) { writer_.set_source_bytes(bytes); }
+
   void begin_generation(const store::archive::SegmentHeader& header,
                         Revision revision,
                         WallInstant time);
@@ -64,9 +66,9 @@ class Destination {
   // Returns true if a base is needed and its delay is over. `users_version` is the source's.
   bool is_base_due(std::uint64_t users_version);
 
-  // Returns a file and counts the attempt if there is room for the snapshot of a database of
-  // `source_bytes`. Otherwise reports that the base is postponed, and returns null.
-  std::unique_ptr<store::PrivateFileWriter> try_start_base(std::uint64_t source_bytes);
+  // Returns a file and counts the attempt if there is room for the source's snapshot.
+  // Otherwise reports that the base is postponed, and returns null.
+  std::unique_ptr<store::PrivateFileWriter> try_start_base();
 
   // Handles the end of that attempt, with or without a base.
   void on_base_ended(const BaseJob& job);
@@ -98,8 +100,7 @@ class Destination {
   store::archive::Writer writer_;
   std::optional<store::archive::ArchiveFile> newest_base_;  // If the last span has one.
   std::uint64_t awaited_bytes_ = 1;      // The size of the segment that did not fit.
-  std::uint64_t source_bytes_ = 0;       // At the latest attempt to save a base.
-  std::uint64_t snapshot_overhead_ = 0;  // By how much a snapshot has exceeded that.
+  std::uint64_t snapshot_overhead_ = 0;  // By how much a snapshot has exceeded the source's size.
   Clock::time_point next_listing_ = Clock::now();
   Clock::time_point next_check_ = Clock::now();
   Clock::time_point next_contents_check_ = Clock::now();

@@ -25,10 +25,12 @@ DiskSpace measure_disk(const std::string& path) {
       .lacks_inodes = info.f_favail < std::min<std::uint64_t>(reserved_inodes, info.f_files / 2)};
 }
 
-std::uint64_t default_reserve(std::uint64_t capacity_bytes) {
+std::uint64_t default_reserve(std::uint64_t capacity_bytes, std::uint64_t source_bytes) {
   constexpr std::uint64_t bytes_min = std::uint64_t{512} << 20;
   constexpr std::uint64_t bytes_max = std::uint64_t{4} << 30;
-  return std::min(std::clamp(capacity_bytes / 10, bytes_min, bytes_max), capacity_bytes / 2);
+  const std::uint64_t share_bytes = std::clamp(capacity_bytes / 10, bytes_min, bytes_max);
+  const std::uint64_t defragmentation_bytes = source_bytes + (256 << 20);
+  return std::min(std::max(share_bytes, defragmentation_bytes), capacity_bytes / 2);
 }
 
 std::uint64_t allocated_bytes(std::uint64_t bytes) {

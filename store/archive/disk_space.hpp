@@ -21,9 +21,11 @@ struct DiskSpace {
 // Throws std::system_error.
 DiskSpace measure_disk(const std::string& path);
 
-// Returns the bytes to leave free by default: a tenth of the disk, within 512 MiB and 4 GiB, but at
-// most half of it. etcd keeps six log files of 64 MB, and copies its database to defragment it.
-std::uint64_t default_reserve(std::uint64_t capacity_bytes);
+// Returns the bytes to leave free by default: a tenth of the disk, within 512 MiB and 4 GiB, or
+// else the source's database plus 256 MiB if that is more, but at most half of the disk. etcd keeps
+// six log files of 64 MB, and can crash if it lacks room for the copy that defragments its
+// database.
+std::uint64_t default_reserve(std::uint64_t capacity_bytes, std::uint64_t source_bytes);
 
 // Returns the room that a file of `bytes` takes. An idle archive has 60,000 files of 200 bytes.
 std::uint64_t allocated_bytes(std::uint64_t bytes);

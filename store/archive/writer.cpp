@@ -76,8 +76,9 @@ Cut find_cut(std::span<const ArchiveFile> files,
     const bool ends_generation = files[needed - 1].generation != base.generation;
     const std::span removed = sizes.subspan(cut.expired, needed - cut.expired);
     const std::uint64_t rest = bytes - std::reduce(removed.begin(), removed.end());
-    const bool needs_room =
-        bytes > retention.bytes_max && (!ends_generation || rest >= retention.bytes_max / 2);
+    const bool is_spared =
+        ends_generation && !retention.is_hard_limit && rest < retention.bytes_max / 2;
+    const bool needs_room = bytes > retention.bytes_max && !is_spared;
     if (ages[ends_generation ? needed : position] <= retention.age && !needs_room) {
       break;
     }
@@ -149,7 +150,7 @@ std::uint64_t Writer::disk_bytes(std::size_t first) const {
 }
 
 std::uint64_t Writer::reserve_bytes() const {
-  return retention_.reserve_bytes.value_or(default_reserve(disk_.capacity_bytes));
+  return retention_.reserve_bytes.value_or(default_reserve(disk_.capacity_bytes, source_bytes_));
 }
 
 std::uint64_t Writer::room_bytes() const {
@@ -310,6 +311,7 @@ void Writer::drop_history(std::uint64_t wanted_bytes) {
   std::vector<std::uint64_t> sizes(sizes_.size());
   std::ranges::transform(sizes_, sizes.begin(), allocated_bytes);
   Retention limit = retention_;
+  limit.is_hard_limit = true;
   limit.bytes_max = excess(disk_bytes(), wanted_bytes);
   const Cut cut = find_cut(files_, sizes, limit, damaged_bases_);
   if (cut.base != nullptr && disk_bytes(cut.expired) <= limit.bytes_max && verify_cut(cut)) {

@@ -23,6 +23,7 @@ struct Retention {
   std::uint64_t bytes_max = UINT64_MAX;          // It takes precedence over `age`.
   Duration step_max = std::chrono::seconds(21);  // The most age that one segment adds.
   std::optional<std::uint64_t> reserve_bytes{};  // It replaces default_reserve().
+  bool is_hard_limit = false;                    // Nothing can be written beyond `bytes_max`.
 };
 
 // Where retention cuts an archive.
@@ -33,8 +34,9 @@ struct Cut {
 
 // Decides which of `files`, whose `sizes` are in bytes, have expired. Only a later base
 // lets files expire, so the newest base and its segments always remain. The last base of a
-// generation may be all that is left of a wiped source, so the size limit removes it only once the
-// later files take half of that limit. The bases with the numbers in `damaged` let nothing expire.
+// generation may be all that is left of a wiped source, so a soft size limit removes it only once
+// the later files take half of that limit. The bases with the numbers in `damaged` let nothing
+// expire.
 Cut find_cut(std::span<const ArchiveFile> files,
              std::span<const std::uint64_t> sizes,
              const Retention& retention,
@@ -68,6 +70,11 @@ class Writer {
 
   // Like bytes(), but counts whole blocks of the disk.
   std::uint64_t disk_bytes(std::size_t first = 0) const;
+
+  // The size of the source's database, on which the default reserve depends.
+  std::uint64_t source_bytes() const { return source_bytes_; }
+
+  void set_source_bytes(std::uint64_t bytes) { source_bytes_ = bytes; }
 
   // Returns the bytes that must stay free.
   std::uint64_t reserve_bytes() const;
@@ -131,6 +138,7 @@ class Writer {
   std::uint64_t announced_number_ = 0;     // The oldest file that the latest removal leaves.
   DiskSpace disk_;  // As last measured, without the room that a temporary base will still take.
   OthersGrowth others_;
+  std::uint64_t source_bytes_ = 0;
   std::string base_path_;         // Of the latest temporary base, which may be gone.
   std::uint64_t base_bytes_ = 0;  // Its expected size.
 };

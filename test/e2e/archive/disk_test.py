@@ -66,6 +66,19 @@ class Reserve(ArchiveCase):
         self.assertIn("dropped the oldest history", archive.log())
         self.assert_complete()
 
+    def test_a_large_old_generation_gives_way_rather_than_stopping_the_archive(self):
+        source, archive = self.source, self.archive
+        for _ in range(4):
+            source.put(b"large", b"y" * 1_000_000)
+        old = archive.start().catch_up().stop().bases()[0]
+        source.put(b"large")
+        compact(source, source.put(b"large"))
+        archive.start().catch_up()
+        self.assertTrue(old.path.exists())
+        for _ in range(15):
+            self.write_noise(300_000)
+        self.assert_complete()
+
     def test_segments_continue_without_room_for_a_base_and_pause_at_the_reserve(self):
         self.remount(f"size={3 * MIB}")
         archive = self.archive.start(*FAST_DAYS).catch_up()

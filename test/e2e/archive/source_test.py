@@ -2,6 +2,7 @@
 
 import concurrent.futures
 import os
+import signal
 import subprocess
 import threading
 
@@ -112,6 +113,18 @@ class FailingArchiver(ArchiveCase):
         self.observe("-command-timeout", "2s", wrapper=strace(self.archive, "fsync", "delay_enter=2500000"),
                      backlogs=1, snapshots=0)
         self.assert_recovers_without_its_wrapper()
+
+    def test_a_disk_that_hangs_during_a_base_does_not_block_a_defragmentation(self):
+        for _ in range(40):  # The snapshot must be larger than the buffers of its connection.
+            self.source.put(b"large", b"x" * 1_000_000)
+        self.skip_backlog()
+        snapshots = self.requested()[1]
+        self.archive.start("-base-interval", "100ms", "-command-timeout", "2s", interval="2s",
+                           wrapper=strace(self.archive, "fsync", "delay_enter=25000000"))
+        self.archive.wait("a snapshot", lambda: self.requested()[1] > snapshots)
+        self.archive.wait("a hanging segment", lambda: any(self.archive.path.glob("*/*.segment.*.tmp")))
+        gateway.call(self.source, "maintenance/defragment", timeout=15)
+        self.addCleanup(os.kill, self.archive.proc_number("status", "TracerPid"), signal.SIGKILL)
 
     def test_bases_that_keep_being_lost(self):
         def remove_bases():

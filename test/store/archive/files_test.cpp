@@ -123,6 +123,14 @@ TEST_CASE("whichever has grown more of late is the one that fills the disk") {
   CHECK(blames_others({{700, 210}}));
 }
 
+TEST_CASE("the default reserve lets a neighboring etcd defragment its database") {
+  constexpr std::uint64_t mib = 1 << 20;
+  CHECK(default_reserve(2600 * mib, 0) == 512 * mib);
+  CHECK(default_reserve(2600 * mib, 640 * mib) == 896 * mib);
+  CHECK(default_reserve(1'000'000 * mib, 640 * mib) == 4096 * mib);
+  CHECK(default_reserve(100 * mib, 640 * mib) == 50 * mib);
+}
+
 TEST_CASE("a delay doubles up to its limit, whatever the clock does") {
   using std::chrono::hours;
   const auto delay = [](std::uint64_t attempts, std::int64_t now) {
