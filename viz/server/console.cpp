@@ -105,6 +105,9 @@ http::Response revert_keys(const http::Request& request, etcdclient::Options clu
     const auto writes = std::ranges::count(plan.steps, "", &revert::Step::skipped);
     boost::json::array rows;
     if (is_preview) {
+      // The skipped keys of a large namespace must not push the writes out of the preview.
+      std::ranges::stable_partition(plan.steps,
+                                    [](const revert::Step& step) { return step.skipped.empty(); });
       std::ranges::for_each(plan.steps, [&](const revert::Step& step) { add_step(rows, step); });
     } else {
       write_steps(client, plan.steps, [&](const revert::Step& step) {

@@ -45,6 +45,7 @@
 import * as advanced from "./advanced.js";
 import * as storeConsole from "./console.js";
 import { transferLeadership } from "./console/actions.js";
+import { archiveHealth } from "./console/archive_health.js";
 import {
   byId, defineView, delegateClick, el, setAttribute, setText, toggleDialog,
 } from "./core/dom.js";
@@ -170,7 +171,7 @@ function draw() {
   else if (onlyLogLines) headline = LOG_LINES_SUMMARY;
   healthView.draw(headline, PLACEHOLDERS[phase.name] ?? "Waiting for vizor");
   healthView.drawIncident(timeline);
-  statusBar.draw(timeline);
+  statusBar.draw(timeline, showsArchive ? archiveHealth.verdict : null);
   if (level !== "story") return;
   healthView.faults.draw(timeline.live && !summary?.at ? store.latest?.faults : []);
   if (isEmpty && !emptyState.isConnected) byId("story").append(emptyState);

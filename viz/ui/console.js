@@ -10,10 +10,11 @@ import { startupToken } from "./core/startup_token.js";
 import { signIn } from "./console/actions.js";
 import { ApiError, session } from "./console/api.js";
 import { archiveBar, openArchive } from "./console/archive.js";
+import { archiveHealth } from "./console/archive_health.js";
 import { clientsView } from "./console/clients.js";
 import { KeysView } from "./console/keys.js";
 import { leasesView } from "./console/leases.js";
-import { button, failure, fill, shell } from "./console/parts.js";
+import { button, chosenMoment, failure, fill, shell } from "./console/parts.js";
 import { spaceView } from "./console/space.js";
 
 /** @typedef {import("./core/dom.js").Child} Child */
@@ -91,8 +92,14 @@ async function reload() {
   const error = await openArchive().catch((thrown) => thrown);
   if (number !== reads) return;
   isOpening = Boolean(error);
+  void archiveHealth.check();
   content.replaceChildren(...(error ? [failure(error)] : []));
   draw(true);
+}
+
+/** Checks the archive. One that could not be opened is tried again once its health changes. */
+async function pollArchive() {
+  if (await archiveHealth.check() && isOpening) await reload();
 }
 
 /** @param {boolean} reloads False if only the selection within the view has changed. */
@@ -118,7 +125,8 @@ function draw(reloads) {
  * @param {{source: string, allowsWrites: boolean, hasArchive: boolean}} timeline
  */
 export function show(name, { source, allowsWrites, hasArchive: isArchive }) {
-  const key = JSON.stringify([name, source, allowsWrites, isArchive, startupToken()]);
+  const key = JSON.stringify([name, source, allowsWrites, isArchive, startupToken(),
+    chosenMoment()]);
   if (key === shownKey && (name === "" || location.hash === shownHash)) return;
   const reloads = key !== shownKey;
   [shownKey, shownHash, view, hasStore] = [key, location.hash, name, source === ""];
@@ -138,4 +146,5 @@ setInterval(() => {
   const isInUse = content.contains(document.activeElement) || !getSelection()?.isCollapsed ||
     document.querySelector("dialog[open]");
   if (PAGES[view]?.pollMs && Date.now() >= pollAt && !document.hidden && !isInUse) void read();
+  if (hasArchive && Date.now() >= archiveHealth.checkAt && !document.hidden) void pollArchive();
 }, TICK_MS);

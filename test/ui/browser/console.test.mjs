@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
-import { writeFile } from "node:fs/promises";
+import { readdir, readFile, rename, writeFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
@@ -11,7 +11,7 @@ import { promisify } from "node:util";
 import { STORE_VIEWS, VIEWS } from "../../../viz/ui/core/view_registry.js";
 import { recordedText } from "../recorded.mjs";
 import { axeViolations } from "./axe.mjs";
-import { ARTIFACTS } from "./browser.mjs";
+import { ARTIFACTS, openBrowser, openTab } from "./browser.mjs";
 import { ADMIN, API_SERVER, EtcdCluster, kubernetesObject } from "./etcd_cluster.mjs";
 import { newTab } from "./fixtures.mjs";
 import { until } from "./helpers.mjs";
@@ -20,11 +20,14 @@ import { PROGRAM, SKIP_IF_NOT_BUILT as skip, temporaryDirectory, Vizor } from ".
 const HOSTILE = "<img src=x onerror=alert(1)>";
 
 // Opens a tab that must have had no problems when the test ends.
-async function openPage(t, url) {
-  const { page, problems } = await newTab(url, { viewport: { width: 1440, height: 900 } });
+async function openPage(t, url, { timezoneId } = {}) {
+  const options = { viewport: { width: 1440, height: 900 } };
+  const browser = timezoneId && await openBrowser({ timezoneId });
+  const { page, problems } = await (browser ? openTab(browser, url, options) : newTab(url, options));
   t.after(async () => {
-    assert.deepEqual(await problems(), []);
-    await page.close();
+    const found = await problems();
+    await (browser ?? page).close();
+    assert.deepEqual(found, []);
   });
   return page;
 }
@@ -379,13 +382,166 @@ test("a growing archive shows its past to the holder of the link, and the comman
   await press(page, "Go");
   await see(page, /registry\/\s+4\s/, ".tree");
   assert.doesNotMatch(await page.innerText("#console"), /later/);
-  await go(page, "view=space");
+  await page.click('#tabs [data-view="space"]');
   await see(page, /Revision 5[^]*pods\//);
   assert.deepEqual(await axeViolations(page), []);
   await page.getByLabel("Show the keys at").fill("3d");
   await press(page, "Go");
   await see(page, /does not have/);
   assert.doesNotMatch(await page.innerText("#console"), /pods/);
+});
+
+test("a revert leaves live Kubernetes objects alone unless the viewer chooses otherwise", { skip }, async (t) => {
+  const cluster = await EtcdCluster.start(t, 1);
+  const [pod, claim] = ["/registry/pods/shop/db", "/registry/persistentvolumeclaims/shop/data"];
+  await cluster.put(pod, kubernetesObject("Pod", "shop", "db", { node: "one" }));
+  await cluster.put(pod, kubernetesObject("Pod", "shop", "db", { node: "two" }));
+  await cluster.put(claim, kubernetesObject("PersistentVolumeClaim", "shop", "data", {}));
+  const { url } = await cluster.attach(["-nodes", cluster.members[0].url, "-allow-writes"]);
+  const page = await openPage(t, `${url}#view=keys&key=${pod}`);
+  await page.click(".versions summary >> nth=1");
+  await press(page, "Restore this version");
+  await see(page, /WARNING: Overwriting[^]*Revert 1 key/, "dialog.console");
+  await page.getByLabel("Back to a revision").fill("1");
+  await press(page, "Preview");
+  await see(page, /0 to delete, 1 to skip/, "dialog.console");
+  await press(page, "Close");
+
+  await go(page, "view=keys&prefix=/registry/");
+  await press(page, "Before 3");
+  await see(page, /0 to change, 0 to delete, 2 to skip[^]*objects stay/, "dialog.console");
+  await page.getByLabel(/finalizers, and volumes can be lost \(-destructive/).check();
+  await press(page, "Preview");
+  await see(page, /WARNING: Deleting.*finalizers/, "dialog .level-bad >> nth=0");
+  await page.screenshot({ path: join(ARTIFACTS, "cluster-revert-destructive.png") });
+  assert.deepEqual(await axeViolations(page), []);
+  await press(page, "Revert 2 keys");
+  await see(page, /Reverted 2 of 2/, "dialog.console");
+  assert.equal((await cluster.send("GET", `/v1/kv/${claim}`)).status, 404);
+  await press(page, "Close");
+  await press(page, "Revert…");
+  assert.equal(await page.getByLabel("-destructive").isChecked(), false);
+});
+
+// Opens a growing archive, in which the key "color" is blue at revision 2 and at the time `whenBlue`, and then green.
+async function openArchive(t) {
+  const cluster = await EtcdCluster.start(t, 1);
+  const archived = (value) => until(`archive ${value}`, () =>
+    promisify(execFile)(PROGRAM, ["client", "get", "-from", "archive", "color"], { cwd: cluster.cwd })
+      .then(({ stdout }) => stdout.includes(value), () => false));
+  await cluster.put("color", "blue");
+  const archiver = cluster.spawn(["archive", "run", "-interval", "100ms", "archive"], { ETCDCTL_ENDPOINTS: cluster.members[0].url });
+  await archived("blue");
+  const whenBlue = new Date();
+  await sleep(200);
+  await cluster.put("color", "green");
+  await archived("green");
+  const link = await (await cluster.attach(["-archive", "archive"])).link();
+  const openIn = async (timezoneId) => {
+    const page = await openPage(t, link, { timezoneId });
+    await see(page, /Revision 3/);
+    return page;
+  };
+  return { page: await openIn("Asia/Tokyo"), openIn, archiver, whenBlue, directory: join(cluster.cwd, "archive") };
+}
+
+async function chooseMoment(page, text) {
+  await page.getByLabel("Show the keys at").fill(text);
+  await press(page, "Go");
+}
+
+test("an archive's revert command is readable, and destructive only by choice", { skip }, async (t) => {
+  const { page } = await openArchive(t);
+  await press(page, "Revert…");
+  for (const width of [1440, 390]) {
+    await page.setViewportSize({ width, height: 900 });
+    assert.equal((await page.getByText("graftd client revert -from", { exact: true }).boundingBox())?.height, 20, "one line");
+  }
+  assert.doesNotMatch(await page.innerText("dialog.console pre"), /-destructive/);
+  await page.getByLabel(/finalizers, and volumes can be lost/).check();
+  await see(page, /-to 3 -destructive/, "dialog.console pre");
+});
+
+test("an archive's moment survives navigation, a reload, and a link to another time zone", { skip }, async (t) => {
+  const { page, openIn, whenBlue } = await openArchive(t);
+  await chooseMoment(page, new Date(whenBlue.getTime() + 9 * 3600e3).toISOString().replace(/[TZ]/g, " "));
+  await see(page, /Revision 2/);
+  await page.click('#tabs [data-view="space"]');
+  await see(page, /What fills it/);
+  await page.click("#console td a >> text=color");
+  await page.reload();
+  await see(page, /Revision 2[^]*blue/);
+  const colleague = await openIn("America/St_Johns");
+  await colleague.goto(page.url());
+  await see(colleague, /Revision 2[^]*blue/);
+  await press(colleague, "Go");
+  assert.equal(Date.parse(decodeURIComponent(colleague.url().split("moment=")[1])), whenBlue.getTime());
+  await chooseMoment(page, "2d");
+  await see(page, /does not have/);
+  assert.match(page.url(), /moment=\d{4}-.*Z$/, "an age becomes a time");
+  await page.goBack();
+  await see(page, /Revision 2[^]*blue/);
+});
+
+test("an archive's moment can be `latest`", { skip }, async (t) => {
+  const { page } = await openArchive(t);
+  await press(page, "Before 3");
+  await see(page, /Revision 2/);
+  await chooseMoment(page, "soon");
+  await see(page, /Enter a revision/);
+  await chooseMoment(page, "latest");
+  await see(page, /Revision 3/);
+  assert.equal(await page.locator(".failure").count(), 0);
+});
+
+test("an archive's error for a missing moment has line breaks and local times", { skip }, async (t) => {
+  const { page } = await openArchive(t);
+  await chooseMoment(page, "2020-02-03 04:05");
+  await see(page, /Asia\/Tokyo[^]*does not have .*2020-02-03 04:05:00\+09:00.*\n +\d{4}-/);
+  const text = await page.innerText(".failure");
+  assert.doesNotMatch(text, /⟨|\dZ/);
+  await page.screenshot({ path: join(ARTIFACTS, "archive-missing.png") });
+  await chooseMoment(page, /\n +(.*?) to /.exec(text)[1]);
+  await see(page, /Revision 2/);
+});
+
+test("an archive's health shows when it is broken or stale, and recovers in an open page", { skip }, async (t) => {
+  const { page, archiver, directory } = await openArchive(t);
+  const seeStatus = async (name) => {
+    await see(page, new RegExp(`^${name}$`), "#source");
+    assert.equal(await page.locator("#source.live").count(), name === "an archive" ? 1 : 0, "the green dot");
+  };
+  archiver.kill("SIGSTOP");
+  const base = join(directory, (await readdir(directory, { recursive: true })).find((name) => name.endsWith(".db")));
+  const bytes = await readFile(base);
+  await writeFile(base, "");
+  await seeStatus("a broken archive");
+  await see(page, /cannot be restored/, ".archive");
+  await page.screenshot({ path: join(ARTIFACTS, "archive-broken.png") });
+  assert.deepEqual(await axeViolations(page), []);
+  await writeFile(base, bytes);
+  archiver.kill("SIGCONT");
+  await press(page, "Refresh");
+  await seeStatus("an archive");
+
+  // A real archive takes a minute to become stale.
+  const json = { problems: ["the archive is stale"], warnings: [HOSTILE], is_stale: true, is_restorable: true };
+  await page.route("**/api/store", (route) =>
+    (route.request().postData().includes("/health") ? route.fulfill({ json }) : route.continue()));
+  await press(page, "Refresh");
+  await seeStatus("a stale archive");
+  await see(page, /Problem: the archive is stale\.\s+Warning: <img/, ".archive");
+  await page.unrouteAll({ behavior: "wait" });
+
+  archiver.kill("SIGSTOP");
+  await rename(directory, `${directory}.moved`);
+  await press(page, "Refresh");
+  await seeStatus("a broken archive");
+  await rename(`${directory}.moved`, directory);
+  archiver.kill("SIGCONT");
+  await seeStatus("an archive");
+  await see(page, /color/, ".tree");
+  assert.doesNotMatch(await page.innerText(".archive"), /Problem|restored/);
 });
 
 test("a recording has no store, the lessons have one, and a wrong address is explained", { skip }, async (t) => {

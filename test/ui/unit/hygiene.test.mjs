@@ -97,6 +97,14 @@ test("no file contains emoji, which need a font that may be missing", () => {
   for (const { name, text } of FILES) assert.doesNotMatch(text, /\p{Extended_Pictographic}/u, name);
 });
 
+test("the console and the advanced views share no class that one of them styles everywhere", () => {
+  const sheets = ["console.css", "advanced.css"].map((name) => FILES.find((file) => file.name === name).text);
+  for (const [own, other] of [sheets, [...sheets].reverse()]) {
+    const unscoped = [...own.matchAll(/(?:^|\})\s*\.([\w-]+)(?= \{|,)/gm)].map(([, name]) => name);
+    assert.deepEqual(unscoped.filter((name) => new RegExp(`\\.${name}(?![\\w-])`).test(other)), []);
+  }
+});
+
 // ---- Colors ----
 
 // Returns the relative luminance of "#rrggbb" as defined by WCAG 2.

@@ -126,7 +126,8 @@ export function editKey({ key, revision, value = "", lease }, isSecret) {
 /** @param {Change} current */
 export function deleteKey({ key, revision }) {
   openForm("Delete key", [keyLink("key", key),
-    muted("It can be restored until the history is compacted.")], "Delete",
+    muted("It can be restored until the history is compacted. Delete a Kubernetes object with " +
+      "kubectl: deleting it here bypasses its finalizers, and volumes can be lost.")], "Delete",
   () => writeKey({ key, modRevision: revision, value: undefined, lease: undefined }));
 }
 

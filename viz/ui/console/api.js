@@ -156,7 +156,9 @@ export function parseMoment(text) {
   const date = /^\d\d?:/.test(text) ? `${new Date().toDateString()} ${text}` : text;
   const time = unit ? Date.now() - Number(count) * (UNIT_MS[unit] ?? 0) : Date.parse(date);
   if (unit !== "" && time > 0 && time <= Date.now()) {
-    return { time: /^\S+T\S+\.\d+Z$/.test(text) ? text : new Date(time).toISOString() };
+    // An archive's times have microseconds, which a Date drops.
+    const fraction = /:\d\d(\.\d+)/.exec(text)?.[1];
+    return { time: new Date(time).toISOString().replace(/\.\d+/, (ms) => fraction ?? ms) };
   }
   throw new Error("Enter a revision, a past time (14:05 or 2026-12-29 14:05), or an age (10m).");
 }

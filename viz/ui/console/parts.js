@@ -1,10 +1,10 @@
 // The elements that the console's views share.
 
 import { bdi, el, muted, scrollBox } from "../core/dom.js";
-import { sanitize } from "../core/sanitize.js";
+import { sanitize, sanitizeBlock } from "../core/sanitize.js";
 import { dayTime, formatSize } from "../core/time.js";
 import { ApiError, describe } from "./api.js";
-import { encodeBytes, keyText } from "./bytes.js";
+import { encodeBytes, fragmentField, keyText } from "./bytes.js";
 
 /** @typedef {import("./bytes.js").Bytes} Bytes */
 /** @typedef {import("../core/dom.js").Child} Child */
@@ -36,6 +36,19 @@ export function button(text, action, className) {
   return element;
 }
 
+/** Returns the archive's moment in the URL: a revision, a time in UTC, or "" for the latest. */
+export function chosenMoment() {
+  return fragmentField(location.hash, "moment") ?? "";
+}
+
+/**
+ * Returns the URL fragment `hash` with its moment replaced.
+ * @param {string} hash
+ */
+export function withMoment(hash, moment = chosenMoment()) {
+  return hash.replace(/&moment=[^&]*/g, "") + (moment && `&moment=${encodeBytes(moment)}`);
+}
+
 /**
  * Returns a link to a key or a prefix. A line may break after each slash.
  * @param {"key"|"prefix"} kind
@@ -47,7 +60,7 @@ export function keyLink(kind, target, shown = target, view = "keys") {
   const text = keyText(shown).replace(/^\s+$/, (blank) => `"${blank}"`) || "all keys";
   const parts = sanitize(text, NAME_CHARS_MAX).split(/(?<=\/)/);
   const link = el("a", { class: "name" }, el("bdi", {}, ...parts.flatMap((p) => [p, el("wbr")])));
-  link.href = `#view=${view}&${kind}=${encodeBytes(target)}`;
+  link.href = withMoment(`#view=${view}&${kind}=${encodeBytes(target)}`);
   return link;
 }
 
@@ -179,12 +192,22 @@ export function scrollList(content) {
   return scrollBox("scroll-list", "changes", content);
 }
 
+/**
+ * Returns a paragraph that the viewer must not overlook.
+ * @param {"warn"|"bad"} level
+ * @param {...Child} content
+ */
+export function callout(level, ...content) {
+  return el("p", { class: `callout level-${level}` }, ...content);
+}
+
 /** @param {unknown} error */
 export function failure(error) {
   const code = error instanceof ApiError ? error.code : "";
+  const message = error instanceof Error ? error.message : String(error);
   return el("div", { class: "failure", role: "alert" },
     code in ERROR_TITLES && el("b", {}, `${ERROR_TITLES[code]}.`),
-    el("p", {}, bdi(error instanceof Error ? error.message : error, 1000)),
+    el("p", {}, el("bdi", {}, sanitizeBlock(message, 1000))),
     (code === "unauthenticated" || code === "forbidden") && button("Sign in", shell.signIn));
 }
 

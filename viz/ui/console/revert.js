@@ -7,7 +7,7 @@ import { copyText } from "../views/copy.js";
 import { field, openForm } from "./actions.js";
 import { call, parseMoment, session } from "./api.js";
 import { hexOf, keyText } from "./bytes.js";
-import { button, fill, keyLink, scrollList } from "./parts.js";
+import { button, callout, fill, keyLink, scrollList } from "./parts.js";
 
 /** @typedef {import("./bytes.js").Bytes} Bytes */
 /**
@@ -18,9 +18,18 @@ import { button, fill, keyLink, scrollList } from "./parts.js";
  */
 /** @typedef {{revision: number, generation?: string|undefined}} Target */
 
-/** @param {string} text */
-function checkbox(text) {
+/** The text for each flag of `graftd client revert`. A preview's notes refer to the flags. */
+const CHOICES = {
+  "-deleted": "Only bring back deleted keys",
+  "-leased": "Also revert keys with a lease, which can give a lock two holders",
+  "-destructive": "Also overwrite and delete live Kubernetes objects. This bypasses their " +
+    "finalizers, and volumes can be lost",
+};
+
+/** @param {keyof typeof CHOICES} flag */
+function checkbox(flag) {
   const box = el("input", { type: "checkbox" });
+  const text = el("span", {}, `${CHOICES[flag]} `, el("code", { class: "argument" }, `(${flag})`));
   return { box, label: el("label", { class: "choice" }, box, text) };
 }
 
@@ -46,18 +55,22 @@ function quote(bytes) {
  */
 function showCommand(scope, { revision, generation }) {
   const { path = "", hasGaps, generation: current } = session.moment ?? {};
-  const deleted = checkbox("Only bring back deleted keys");
+  const deleted = checkbox("-deleted");
+  const destructive = checkbox("-destructive");
   const command = el("pre", { tabindex: 0 });
   const draw = () => command.replaceChildren(el("div", {}, ...["graftd client revert -from",
     quote(hasGaps ? `${path}/${generation ?? current}` : path), `-to ${revision}`,
     scope.exact && "-exact", deleted.box.checked && "-deleted",
+    destructive.box.checked && "-destructive",
     scope.namespace && `-namespace=${quote(scope.namespace)}`,
     scope.operand.startsWith("-") && "--", quote(scope.operand)].filter(Boolean)
-    .flatMap((word, i) => [i > 0 && " ", el("span", { class: "word" }, word)])));
+    .flatMap((word, i) => [i > 0 && " ", el("span", { class: "argument" }, word)])));
   deleted.box.addEventListener("change", draw);
+  destructive.box.addEventListener("change", draw);
   draw();
   const confirm = openForm(`Revert to revision ${revision}`, [scopeTitle(scope),
-    !scope.exact && deleted.label, el("div", { class: "value" }, command),
+    ...(scope.exact ? [] : [deleted.label, destructive.label]),
+    el("div", { class: "value" }, command),
     muted("Run this with the cluster's connection flags, or with etcdctl's variables. It shows " +
       "what would change, and asks first.")], "Copy the command",
   () => copyText(command.textContent ?? "", confirm).then(() => false));
@@ -69,6 +82,11 @@ function stepList({ rows }, total = rows.length) {
     el("li", {}, el("span", { class: `tag ${action}` }, action), el("code", {}, bdi(keyText(key))),
       reason && muted(bdi(`: ${reason}`)))),
   total > rows.length && el("li", {}, `… ${formatCount(total - rows.length)} more`)));
+}
+
+/** @param {string} note */
+function noteBox(note) {
+  return callout(note.startsWith("WARNING:") ? "bad" : "warn", bdi(note, 1000));
 }
 
 /**
@@ -90,8 +108,9 @@ async function findRevision({ operand }, text) {
  */
 function showPlanner(scope, target) {
   const input = el("input", { value: target?.revision, placeholder: "10m" });
-  const deleted = checkbox("Only bring back deleted keys");
-  const leased = checkbox("Also revert keys with a lease, which can give a lock two holders");
+  const deleted = checkbox("-deleted");
+  const leased = checkbox("-leased");
+  const destructive = checkbox("-destructive");
   const result = el("div", { class: "preview", role: "status" });
   /** The request that writes the previewed plan; empty if there is none. */
   let confirmed = "";
@@ -105,16 +124,18 @@ function showPlanner(scope, target) {
     const asked = edits;
     const request = { ...scope, operand: btoa(scope.operand),
       namespace: btoa(scope.namespace ?? ""), deleted: deleted.box.checked,
-      leased: leased.box.checked, revision: await findRevision(scope, input.value.trim()) };
+      leased: leased.box.checked, destructive: destructive.box.checked,
+      revision: await findRevision(scope, input.value.trim()) };
     const plan = await call("POST", "/vizor/revert", {}, JSON.stringify(request));
     if (asked !== edits) return [];
     setPlan(JSON.stringify({ ...request, present_revision: plan.present_revision }), plan.writes);
     return [el("p", {}, `Back to revision ${request.revision}: ${plan.summary}.`),
-      stepList(plan, plan.steps), ...plan.notes.map((/** @type {string} */ note) => muted(note))];
+      stepList(plan, plan.steps), ...plan.notes.map(noteBox)];
   });
   const confirm = openForm("Revert", [scopeTitle(scope),
     field("Back to a revision, a time, or an age such as 10m", input),
-    !scope.exact && deleted.label, leased.label, result], "Preview", async () => {
+    !scope.exact && deleted.label, leased.label, destructive.label, result], "Preview",
+  async () => {
     const request = confirmed;
     if (!request) return preview().then(() => false);
     setPlan();

@@ -62,6 +62,20 @@ export function dayTime(us, now) {
   return day === today ? clockTime(us / 1000) : `${day}, ${clockTime(us / 1000)}`;
 }
 
+/**
+ * Rewrites each RFC 3339 time in UTC within `text` as local time: "2026-12-29 14:05:00.25+01:00".
+ * @param {string} text
+ */
+export function localizeTimes(text) {
+  return text.replace(/\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z/g, (time, fraction = "") => {
+    const date = new Date(time);
+    const day = `${date.getFullYear()}-${padded(date.getMonth() + 1, 2)}-${
+      padded(date.getDate(), 2)}`;
+    const offset = date.toTimeString().replace(/.*?GMT(...)(..).*/, "$1:$2");
+    return `${day} ${clockTime(date.getTime())}${fraction.replace(/\.?0+$/, "")}${offset}`;
+  });
+}
+
 /** For each unit: the limit below which it is used, its length (both in µs), and its name. */
 const UNITS = /** @type {const} */ ([[90e6, 1e6, "s"], [90 * 60e6, 60e6, "minutes"],
   [36 * 3600e6, 3600e6, "hours"], [Infinity, 86400e6, "days"]]);

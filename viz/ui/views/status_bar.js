@@ -35,10 +35,9 @@ function bannerText({ phase, notice, pullError, source }) {
  * Returns the name of the data source, or "" for a live cluster.
  * @param {Timeline} timeline
  */
-function sourceName({ source, recorded, hasArchive }) {
+function sourceName({ source, recorded }) {
   if (source !== "") return source;
-  if (recorded) return "a recording";
-  return hasArchive ? "an archive" : "";
+  return recorded ? "a recording" : "";
 }
 
 export class StatusBar {
@@ -55,10 +54,13 @@ export class StatusBar {
     byId("source").after(this.close);
   }
 
-  /** @param {Timeline} timeline */
-  draw(timeline) {
+  /**
+   * @param {Timeline} timeline
+   * @param {import("../console/archive_health.js").Verdict|null} archive Null without an archive.
+   */
+  draw(timeline, archive) {
     const { phase, summary, live } = timeline;
-    const source = sourceName(timeline);
+    const source = archive?.name ?? sourceName(timeline);
     const at = summary?.at ?? 0;
     const container = byId("source");
     const isSimulated = timeline.hasLessons && phase.name === "live";
@@ -68,6 +70,7 @@ export class StatusBar {
     setText(this.back, live ? "Back to now" : "To the end");
     let kind = "still";
     if (at > 0) kind = "past";
+    else if (archive && archive.level !== "ok") kind = `level-${archive.level}`;
     else if (live && phase.name === "live") kind = "live";
     if (container.className !== `source ${kind}`) {
       container.className = `source ${kind}`;
