@@ -10,7 +10,7 @@
 #include <string>
 #include <string_view>
 
-// What a running archiver tells `status`, and its successor. It is in the file
+// The state that an archiver keeps for `status` and for its successor. It is in the file
 // DIR/archiver.tmp, which a clean stop removes unless a condition holds. No restore needs it, and a
 // copy leaves it out.
 

@@ -8,7 +8,7 @@
 
 namespace graftd::store::archive {
 
-// What statvfs(3) reports.
+// The space of a file system, from statvfs(3).
 struct DiskSpace {
   std::uint64_t capacity_bytes = 0;
   std::uint64_t used_bytes = 0;
@@ -41,8 +41,9 @@ struct NoRoom : std::runtime_error {
   Cause cause;
 };
 
-// Tells whether the archive or other programs are filling a disk, without I/O. If the archive gave
-// way to a program that keeps writing, it would lose its history and the disk would still fill up.
+// Decides whether the archive or other programs are filling a disk, without I/O. If the archive
+// gave way to a program that keeps writing, it would lose its history and the disk would still fill
+// up.
 //
 // It counts the bytes that other programs have taken. Growth of the archive beyond its largest size
 // so far is deducted, since whichever has grown more of late is the one that fills the disk.

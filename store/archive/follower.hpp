@@ -95,7 +95,7 @@ class Follower {
   // Returns the approximate memory of the unfinished revision, in bytes.
   std::size_t partial_bytes() const { return partial_bytes_; }
 
-  // Returns what those two functions count for one change.
+  // Returns the approximate memory of one change, in bytes.
   static std::size_t change_bytes(std::string_view key, std::size_t value_bytes);
 
   // Returns the complete revisions since the previous call.

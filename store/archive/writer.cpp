@@ -320,7 +320,8 @@ void Writer::drop_history(std::uint64_t wanted_bytes) {
   }
 }
 
-// An empty segment records the new oldest number, so that `verify` can tell a removal from a loss.
+// An empty segment records the new oldest number, so that `verify` does not report the removal as a
+// loss.
 void Writer::announce_removal(std::uint64_t oldest_number) {
   if (oldest_number == announced_number_) {
     return;

@@ -22,7 +22,7 @@ struct Retention {
   Duration age = std::chrono::hours(168);        // Every moment that is younger can be restored.
   std::uint64_t bytes_max = UINT64_MAX;          // It takes precedence over `age`.
   Duration step_max = std::chrono::seconds(21);  // The most age that one segment adds.
-  std::optional<std::uint64_t> reserve_bytes{};  // It replaces default_reserve().
+  std::optional<std::uint64_t> reserve_bytes{};  // If not set, default_reserve().
   bool is_hard_limit = false;                    // Nothing can be written beyond `bytes_max`.
 };
 

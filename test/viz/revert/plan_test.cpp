@@ -139,7 +139,7 @@ TEST_CASE("a live object is overwritten only by its exact key, and deleted only 
         Lines{"skip /a/shop/b"});
 }
 
-TEST_CASE("nothing returns to a namespace whose deletion goes on") {
+TEST_CASE("nothing returns to a namespace whose deletion continues") {
   const Keys past = {{"/namespaces/shop", kubernetes_object("Namespace", "", "shop")},
                      {"/pods/shop/p", kubernetes_object("Pod", "shop", "p")}};
   const Keys present = {

@@ -19,7 +19,7 @@ const UNKNOWN = { level: "wait", name: "an archive" };
  * @param {Report} report
  * @returns {Verdict}
  */
-function judge(report) {
+function verdictOf(report) {
   if (!report.is_restorable) return { level: "bad", name: "a broken archive" };
   if (report.is_stale) return { level: "bad", name: "a stale archive" };
   if (report.problems.length > 0) return { level: "bad", name: "a failing archive" };
@@ -62,7 +62,7 @@ class ArchiveHealth {
     const report = await readReport();
     this.#isChecking = false;
     const previous = this.verdict;
-    this.verdict = report ? judge(report) : UNKNOWN;
+    this.verdict = report ? verdictOf(report) : UNKNOWN;
     this.element.replaceChildren(...(report ? reportLines(report) : []));
     return this.verdict.name !== previous.name;
   }
