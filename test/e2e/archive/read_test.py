@@ -7,7 +7,7 @@ import time
 from e2e.archive import kubernetes_objects
 from e2e.archive.archive_case import ArchiveCase, compact, delete, now, values_of
 from e2e.etcd.calls import GrpcCall
-from harness import ETCD, GRAFTD, Ports, request, wire
+from harness import ETCD, GRAFTD, request, wire
 from harness.archive import json_lines, output, run
 from harness.gateway import Client
 
@@ -122,14 +122,13 @@ class Basics(ArchiveCase):
 
     def test_the_metrics_show_progress_errors_and_gaps(self):
         source, archive = self.start_source()
-        port = Ports.allocate()
 
         def metrics():
-            text = request(port, "GET", "/metrics").body.decode()
+            text = request(archive.metrics_port, "GET", "/metrics").body.decode()
             return {name: float(value) for name, value in re.findall(r"(?m)^graftd_archive_(\w+) (\S+)", text)}
         roll_back, begin = self.copy_data(), time.time()
         revision = source.put(b"key")
-        archive.start("-metrics-addr", f"127.0.0.1:{port}").catch_up()
+        archive.start().catch_up()
         healthy = archive.wait("the metrics", lambda: (values := metrics())["revision"] == revision and values)
         self.assertEqual([healthy[name] for name in ("source_revision", "gaps_total", "errors_total")],
                          [revision, 0, 0])
