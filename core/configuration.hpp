@@ -78,7 +78,7 @@ bool are_valid_peer_urls(const std::vector<std::string>& urls);
 std::string address_of_url(const std::string& url);
 
 // The newest Configuration::version that this build supports.
-constexpr std::uint8_t cluster_version_max = 2;
+constexpr std::uint8_t cluster_version_max = 3;
 
 // The cluster membership: all voters and learners (thesis §4.1). It is empty on a server that has
 // not joined a cluster yet.

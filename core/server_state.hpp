@@ -45,7 +45,7 @@ constexpr std::string_view name_of(DiskSpace space) {
 // the peer protocol.
 enum class Condition : std::uint8_t {
   intact,
-  degraded,  // Values are damaged and no member can take over, so it serves all other data.
+  degraded,  // No member has supplied some damaged values, so it serves all other data.
   // In the following conditions, the member serves no clients.
   repairing,  // It waits for a snapshot from an intact member.
   reloading,  // It is about to start again from its disk.
@@ -79,6 +79,7 @@ struct IntegrityStatus {
   WallInstant agreed_at{};  // When it last had a state that a majority of the voters has confirmed.
   WallInstant scrubbed_at{};
   std::vector<NodeId> disputed_with{};  // The voters that differ, while no majority decides.
+  bool is_on_probation = false;         // It has had damage, and too few scrubs have passed since.
 };
 
 // The remedies that logs, errors and findings share.
@@ -91,6 +92,7 @@ constexpr std::string_view exclusion_advice =
 constexpr std::string_view dispute_advice =
     "start the missing voters; if that does not help, back up each member, choose the one whose "
     "data you keep, restart each other one after you delete its file member/state.db, and run "
-    "`etcdctl alarm disarm`";
+    "`etcdctl alarm disarm`; if the others are gone for good, restart the one you keep once with "
+    "--force-new-cluster, and add new members";
 
 }  // namespace graftd

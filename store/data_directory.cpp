@@ -114,6 +114,15 @@ std::optional<std::string> read_all(int descriptor, std::size_t bytes_max) {
   return bytes;
 }
 
+// A read error is left to the code that opens the file, which may be able to repair it.
+std::string read_header(const DataDirectory& directory, const std::string& name) {
+  try {
+    return directory.read(name, 64).value_or("");
+  } catch (const UnreadableFileError&) {
+    return "";
+  }
+}
+
 // Returns the PID that has an flock on the file. See /proc/locks in proc(5).
 std::string find_lock_owner(int descriptor) {
   struct stat info{};
@@ -208,14 +217,14 @@ void DataDirectory::check_format() const {
                       format_version));
     }
   };
-  if (const std::string text = read("identity", 64).value_or(""); text.starts_with(format_prefix)) {
+  if (const std::string text = read_header(*this, "identity"); text.starts_with(format_prefix)) {
     std::int64_t format = 0;
     std::from_chars(text.data() + format_prefix.size(), text.data() + text.size(), format);
     check("identity", format);
   }
   for (const char* name : {"raft.db", "raft2.db", "state.db"}) {
     // https://www.sqlite.org/fileformat2.html#user_version_number
-    const std::string header = read(name, 64).value_or("");
+    const std::string header = read_header(*this, name);
     if (header.size() == 64 && header.starts_with("SQLite format 3")) {
       std::uint32_t big_endian = 0;
       std::memcpy(&big_endian, &header[60], sizeof big_endian);
@@ -264,6 +273,12 @@ std::string DataDirectory::restrict_permissions() {
       current_user());
 }
 
+std::uint64_t DataDirectory::free_bytes() const {
+  std::error_code error;
+  const std::filesystem::space_info space = std::filesystem::space(real_path_, error);
+  return error || space.capacity == 0 ? UINT64_MAX : space.available;
+}
+
 std::string DataDirectory::path_of(std::string_view name) const {
   return fmt::format("{}/{}", path_, name);
 }
@@ -302,6 +317,10 @@ std::optional<std::string> DataDirectory::read(const std::string& name,
   std::optional<std::string> bytes;
   if (file) {
     bytes = read_all(file.get(), bytes_max);
+  }
+  if (!bytes && errno == EIO) {
+    throw UnreadableFileError(
+        fmt::format("cannot read {}: {}{}", path_of(name), errno_message(EIO), damage_advice));
   }
   if (!bytes) {
     throw_io_error(path_of(name), errno);

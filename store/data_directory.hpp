@@ -160,6 +160,8 @@ class DataDirectory {
 
   // Returns the names of all files and subdirectories.
   virtual std::vector<std::string> list() const;
+  // Returns the free space of the disk, or UINT64_MAX if it is unknown.
+  virtual std::uint64_t free_bytes() const;
   // Opens the existing file `name`, which cannot be written through the result.
   virtual std::shared_ptr<File> open_for_reading(const std::string& name) const;
   // Like create_empty(), and returns the file open for reading and writing.
@@ -207,6 +209,17 @@ class StoreError : public std::runtime_error {
 class NoSpaceError : public StoreError {
  public:
   using StoreError::StoreError;
+};
+
+// Thrown at startup if the log or a small file fails verification, or if the device fails to read a
+// file. A wrong permission and an unknown format are plain StoreErrors.
+struct DamagedFileError : StoreError {
+  using StoreError::StoreError;
+};
+
+// Thrown if the device fails to read a file (EIO). The error may pass.
+struct UnreadableFileError : DamagedFileError {
+  using DamagedFileError::DamagedFileError;
 };
 
 // Thrown if a file was written by a build from before commit 75998533, where compatibility starts.

@@ -129,4 +129,17 @@ std::shared_ptr<File> make_file(FileDescriptor descriptor, std::string path) {
   return std::make_shared<PosixFile>(std::move(descriptor), std::move(path));
 }
 
+bool reread_from_device(const DataDirectory& directory, const std::string& name) {
+  if (!directory.contains(name)) {
+    return true;
+  }
+  directory.open_for_reading(name)->release_cache();
+  try {
+    directory.read(name, SIZE_MAX);
+    return true;
+  } catch (const UnreadableFileError&) {
+    return false;
+  }
+}
+
 }  // namespace graftd::store

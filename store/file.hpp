@@ -45,4 +45,8 @@ class File {
 // Returns the File for `descriptor`. `path` is used only in messages.
 std::shared_ptr<File> make_file(FileDescriptor descriptor, std::string path);
 
+// Replaces what the page cache has of the small file `name`, if it exists, with what the device
+// has. Returns false if the device fails the read. Throws StoreError if the file cannot be opened.
+bool reread_from_device(const DataDirectory& directory, const std::string& name);
+
 }  // namespace graftd::store

@@ -43,7 +43,22 @@ bool is_os_error(int code) {
   return primary == SQLITE_IOERR || primary == SQLITE_FULL || primary == SQLITE_CANTOPEN;
 }
 
+// A statement reports a failed read as corruption, although the file may be intact.
+bool has_failed_read(sqlite3* handle) {
+  for (int opcode : {SQLITE_FCNTL_FILE_POINTER, SQLITE_FCNTL_JOURNAL_POINTER}) {
+    sqlite3_file* file = nullptr;
+    if (sqlite3_file_control(handle, "main", opcode, &file) == SQLITE_OK &&
+        last_errno(file) == EIO) {
+      return true;
+    }
+  }
+  return false;
+}
+
 SqliteError make_error(sqlite3* handle, int code) {
+  if (handle != nullptr && code == SQLITE_CORRUPT && has_failed_read(handle)) {
+    code = SQLITE_IOERR_CORRUPTFS;
+  }
   std::string message = fmt::format("{} (SQLite {}", sqlite3_errstr(code), code);
   if (handle != nullptr && sqlite3_extended_errcode(handle) == code) {
     const std::string detail = sqlite3_errmsg(handle);
@@ -176,6 +191,9 @@ std::int64_t Database::query_integer(const std::string& sql) {
 
 std::optional<std::string> Database::quick_check() {
   const std::string result = query_text("PRAGMA quick_check(1)");
+  if (result != "ok" && has_failed_read(handle())) {
+    throw_sqlite_error(handle(), SQLITE_IOERR_CORRUPTFS);
+  }
   return result == "ok" ? std::nullopt : std::optional(result);
 }
 

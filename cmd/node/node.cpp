@@ -66,11 +66,11 @@ void report_command_problem(logging::Level level,
 }
 
 NodeId choose_node_id(const Options& options, store::DataDirectory& directory) {
+  const formation::Record record = read_or_assume_record(directory);
   if (options.id.text.empty()) {
-    find_etcd_database(options, read_record(directory));  // Explains why etcd's data has no ID.
+    find_etcd_database(options, record);  // Explains why etcd's data has no ID.
     return store::log::LogStore::stored_node_id(directory);
   }
-  const formation::Record record = read_record(directory);
   if (!options.policy.prefers_stored_id || record.has_obsolete_store() ||
       record.stage == formation::Record::Stage::restoring ||
       !directory.contains("identity")) {  // A first start writes that file after the log.

@@ -13,12 +13,14 @@
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
+#include <boost/asio/signal_set.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <fmt/core.h>
 
 #include <algorithm>
 #include <atomic>
 #include <chrono>
+#include <csignal>
 #include <future>
 #include <optional>
 #include <string>
@@ -96,7 +98,7 @@ class Process::Impl {
   explicit Impl(const Options& options)
       : options_(options), client_server_(loop_, options_, http_callbacks()) {}
 
-  std::optional<int> run(StoredFormation& formation);
+  std::optional<int> run(StoredFormation& formation, asio::signal_set& stop_signals);
 
  private:
   void start_node(OpenedStore opened, StoredFormation& formation);
@@ -117,7 +119,7 @@ class Process::Impl {
 
 // The loop runs on this thread from the start, while another thread opens the store. A request that
 // waited in its socket instead would be executed long after its client had given up.
-std::optional<int> Process::Impl::run(StoredFormation& formation) {
+std::optional<int> Process::Impl::run(StoredFormation& formation, asio::signal_set& stop_signals) {
   liveness_.member->stage = etcd::StartStage::loading;
   client_server_.start();
   log_progress_after(progress_interval_min, formation.directory());
@@ -125,7 +127,11 @@ std::optional<int> Process::Impl::run(StoredFormation& formation) {
   std::future<OpenedStore> opened = open.get_future();
   const std::jthread opener([&] {
     open();
-    asio::post(loop_, [&] { start_node(opened.get(), formation); });
+    asio::post(loop_, [&] {
+      start_node(opened.get(), formation);
+      stop_signals.add(SIGINT);
+      stop_signals.add(SIGTERM);
+    });
   });
   loop_.run();
   if (node_->exit_code()) {
@@ -206,6 +212,17 @@ Process::Process(const Options& options) : impl_(std::make_unique<Impl>(options)
 
 Process::~Process() = default;
 
-std::optional<int> Process::run(StoredFormation& formation) { return impl_->run(formation); }
+// The node cannot act on a signal once its loop has stopped, and freeing a large store takes
+// seconds. A second set therefore collects the signals, so that a restart never loses one.
+std::optional<int> Process::run(StoredFormation& formation) {
+  asio::io_context signal_loop;
+  asio::signal_set stop_signals(signal_loop);
+  std::optional<int> exit_code = impl_->run(formation, stop_signals);
+  impl_.reset();
+  stop_signals.async_wait(
+      [&](boost::system::error_code, int) { exit_code = exit_code.value_or(0); });
+  signal_loop.poll();
+  return exit_code;
+}
 
 }  // namespace graftd::node

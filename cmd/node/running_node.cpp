@@ -11,6 +11,7 @@
 #include "core/duration.hpp"
 #include "net/health/member_report.hpp"
 #include "net/rest/chaos.hpp"
+#include "store/file.hpp"
 #include "store/values/file_cell.hpp"
 
 #include <boost/asio/post.hpp>
@@ -37,6 +38,8 @@ constexpr Duration stat_delay_max = std::chrono::milliseconds(200);
 constexpr Duration change_report_delay = std::chrono::milliseconds(50);
 // How long /health fails after two processes have run as one member.
 constexpr Duration duplicate_memory = std::chrono::seconds(5);
+// The time between the starts of two scrubs after damage.
+constexpr Duration probation_scrub_period = std::chrono::seconds(30);
 
 Options for_running_replica(Options options) {
   options.replica.seed = cli::random_number();
@@ -125,6 +128,9 @@ bool is_filling_fast(const health::MemberReport& report) {
 
 bool is_record_damaged(const store::DataDirectory& directory) {
   try {
+    if (!store::reread_from_device(directory, record_file)) {
+      return true;
+    }
     const auto bytes = directory.read(record_file, SIZE_MAX);
     return bytes && !formation::decode_record(*bytes);
   } catch (const store::StoreError&) {
@@ -367,7 +373,7 @@ peers::Callbacks RunningNode::peer_callbacks() {
               [this](const raft::Message& message, const std::string& reason) {
                 stats_.on_message_dropped(reason);
                 if (options_.replica.trace == event::TraceLevel::full &&
-                    !std::holds_alternative<raft::StateCheck>(message.body)) {
+                    raft::is_traced(message.body)) {
                   emit(event::MessageDrop{
                       .from = message.from, .id = message.id, .to = message.to, .reason = reason});
                 }
@@ -598,6 +604,9 @@ void RunningNode::on_tick() {
   heap_.on_tick(status.revisions);
   disk_space_.reserve_for_deletes(status.delete_bytes);
   scrubber_.set_store_bytes(status.quota.used_bytes());
+  if (status.integrity.is_on_probation) {
+    scrubber_.hurry(probation_scrub_period);
+  }
   if (value_file_bytes_.deleted > 0) {
     snapshot_writer_.request_maintenance();
   }
@@ -645,7 +654,8 @@ std::vector<Scrubber::Step> RunningNode::scrub_steps() {
 
 // A new segment is in its WAL and its database at once. Without room, it would block all writes.
 void RunningNode::on_log_damage(const store::log::LogStore::ScrubResult& result) {
-  if (result.is_repaired || disk_space_.free_bytes() > 3 * status().log_bytes + (1 << 20)) {
+  scrubber_.hurry(probation_scrub_period);  // The damage has ended the pass, and may remain.
+  if (result.is_repaired || disk_space_.free_bytes() > 4 * status().log_bytes + (1 << 20)) {
     return replica_loop_.step(
         replica::DamageFound{integrity::Fault::log_file, result.damage, result.is_repaired});
   }
@@ -670,7 +680,7 @@ http::Response RunningNode::damage_value(const std::string& key) {
     return http::json_error(400, "bad_request", "this node has no such key, or its value is empty");
   }
   logging::log_at(logging::Level::warn, logging::explained("fault injected", {{"kind", "damage"}}));
-  scrubber_.hurry();
+  scrubber_.hurry(Duration::zero());
   return http::json_response(
       200, place.file != nullptr ? R"({"damaged":"disk"})" : R"({"damaged":"memory"})");
 }

@@ -3,6 +3,8 @@
 #include "core/event/field_writer.hpp"
 #include "core/overloaded.hpp"
 
+#include <algorithm>
+#include <array>
 #include <optional>
 
 namespace graftd::event {
@@ -88,8 +90,18 @@ Descriptor describe(const LogLine& event) {
           event.module == "audit" ? TraceLevel::core : TraceLevel::summary};
 }
 
+// Events reach people who may read no key, so a field that is not listed here stays in the log.
+bool may_publish_field(std::string_view module, std::string_view name) {
+  constexpr std::array modules = {"audit", "quota", "raft"};
+  constexpr std::array names = {"member", "peer", "index", "took"};
+  return std::ranges::count(modules, module) > 0 || std::ranges::count(names, name) > 0;
+}
+
 void write_fields(FieldWriter& out, const LogLine& event) {
-  out.text("msg", event.message).text("code", event.code).pairs("kv", event.fields);
+  auto fields = event.fields;
+  std::erase_if(fields,
+                [&](const auto& field) { return !may_publish_field(event.module, field.first); });
+  out.text("msg", event.message).text("code", event.code).pairs("kv", fields);
 }
 
 Descriptor describe(const TimerFire& event) {

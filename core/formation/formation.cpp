@@ -137,7 +137,8 @@ Decision Formation::decide(Instant now, const View& view, const std::vector<Repo
   const bool takes_part =
       view.etcd ? !settings_.force &&
                       (decision.action() != Action::exit || decision.rule == Rule::other_source)
-                : decision.action() == Action::run || decision.action() == Action::join;
+                : decision.action() == Action::run || decision.action() == Action::join ||
+                      decision.action() == Action::repair;
   if (takes_part) {
     decision = check_address(view, reports).value_or(decision);
   }
@@ -151,6 +152,9 @@ Decision Formation::decide(Instant now, const View& view, const std::vector<Repo
 
 Decision Formation::select_rule(Instant now, const View& view, const Reports& reports) {
   const bool wants_force = settings_.force && !view.is_running;
+  if (view.is_damaged) {
+    return decide_as_damaged(view, reports);
+  }
   if (view.etcd && last_rule_ != Rule::join) {
     return decide_as_etcd_member(now, view, reports);
   }
@@ -193,6 +197,10 @@ void Formation::check_invariants(const View& view, const Decision& decision) con
     ensure(action == Action::wait || action == Action::restart || action == Action::exit,
            "only the replica changes the store that it runs on");
     ensure(!deletes_store, "no replica runs on a store that is discarded");
+  }
+  if (view.is_damaged) {
+    ensure(action == Action::wait || action == Action::repair || action == Action::exit,
+           "a damaged store is not used");
   }
   if (deletes_store && view.has_data && view.may_have_writes) {
     ensure(is_restored() || is_forming(view), "a store that may have acknowledged writes is kept");
@@ -258,6 +266,9 @@ void Formation::apply(Instant now, const View& view, const Decision& decision) {
     remember(record_.lineage.forced_from, view.cluster);
     has_just_forced_ = true;
     registration_ = {};
+  } else if (action == Action::repair) {
+    was_listed_ = false;  // The log may start over from before this node was added.
+    suspected_rule_.reset();
   } else if (decision.rule == Rule::outlive) {
     remember(record_.outlived, evidence.cluster);
   } else if (action == Action::run) {
@@ -269,7 +280,7 @@ void Formation::apply(Instant now, const View& view, const Decision& decision) {
     // committed.
     record_.stage = Record::Stage::diverged;
   }
-  if (decision.rule == Rule::joined) {
+  if (decision.rule == Rule::joined || decision.rule == Rule::repair) {
     record_.lineage = evidence.lineage;
     record_.has_seen_cluster = evidence.is_established;
     known_members_ = evidence.configuration;

@@ -42,6 +42,9 @@
 // that the cluster has registered, by itself or by a peer, or once the operator says that it has
 // moved.
 //
+// A member with a damaged log changes nothing until a leader and a quorum of the other voters have
+// answered, which shows that the cluster has every committed entry without this member.
+//
 // The class performs no I/O and reads no clock. Not thread-safe.
 
 #include "core/formation/record.hpp"
@@ -229,6 +232,7 @@ class Formation {
   std::optional<Decision> check_force(const Reports& reports,
                                       const std::vector<const Report*>& better) const;
   Decision decide_as_member(const View& view, const Reports& reports) const;
+  Decision decide_as_damaged(const View& view, const Reports& reports) const;
   std::optional<Decision> check_replaced(const View& view, const Reports& reports) const;
   std::optional<Decision> check_membership(const View& view, const Reports& reports) const;
   std::optional<Decision> check_other_clusters(const View& view, const Reports& reports) const;

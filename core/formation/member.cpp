@@ -32,7 +32,53 @@ std::vector<const Report*> find_better_logs(const View& view, const std::vector<
   return better;
 }
 
+bool is_force_due(const Settings& settings, const Record& record, const View& view) {
+  return (settings.force && !record.has_forced) || settings.confirmed_cluster == view.cluster;
+}
+
+// Returns true if `leader` leads a quorum of voters that are up to date, not counting `self`.
+bool leads_other_voters(const Report& leader,
+                        const NodeId& self,
+                        const std::vector<Report>& reports) {
+  std::set<NodeId> current;
+  for (const Report& other : reports) {
+    if (other.node != self && other.cluster == leader.cluster && other.is_current &&
+        other.last_term == leader.last_term && leader.configuration.is_voter(other.node)) {
+      current.insert(other.node);
+    }
+  }
+  return leader.is_leader && leader.is_current && leader.is_committed && leader.is_established &&
+         2 * current.size() > leader.configuration.voters().size();
+}
+
 }  // namespace
+
+// The readable configuration may be old or empty, so only the leader's counts.
+Decision Formation::decide_as_damaged(const View& view, const Reports& reports) const {
+  if (is_force_due(settings_, record_, view) || record_.stage != Record::Stage::ordinary) {
+    return {Rule::irreparable};
+  }
+  if (const std::optional<Decision> eviction = check_replaced(view, reports)) {
+    return *eviction;
+  }
+  if (const std::optional<Decision> removal = check_membership(view, reports)) {
+    return *removal;
+  }
+  for (const Report& leader : reports) {
+    const bool is_behind =
+        std::tie(leader.last_term, leader.last_index) < std::tie(view.last_term, view.last_index);
+    if (leader.cluster == view.cluster && lists_store(leader.configuration, view) && !is_behind &&
+        leads_other_voters(leader, settings_.name, reports)) {
+      return {Rule::repair, leader};
+    }
+  }
+  const bool knows_others =
+      view.configuration.members.size() > 1 || !configured_endpoints().empty() || !dialers_.empty();
+  if (!knows_others && surveyed_at_ - *searching_since_ >= listen_period) {
+    return {Rule::irreparable};
+  }
+  return {Rule::await_repair};
+}
 
 // Returns nullopt if a force discards nothing that is within reach. The survivors are often
 // restarted together, so they get time to open their ports and to read their logs.
@@ -67,6 +113,10 @@ Decision Formation::decide_as_member(const View& view, const Reports& reports) c
   }
   if (const std::optional<Decision> replaced = check_replaced(view, reports)) {
     return *replaced;
+  }
+  const bool is_emptied = view.awaits_readmission && view.last_index == Index{};
+  if (is_emptied && is_force_due(settings_, record_, view)) {
+    return {Rule::nothing_to_force};
   }
   if (!view.is_running && settings_.confirmed_cluster == view.cluster) {
     return {Rule::force};
@@ -144,8 +194,9 @@ std::optional<Decision> Formation::check_membership(const View& view,
     // This node may have sent one promotion that it did not store before a crash.
     const bool has_moved_on = other.configuration_index > view.last_index &&
                               (other.is_committed || other.configuration.voters().size() > 2);
+    const bool may_campaign = !view.is_damaged && !view.awaits_readmission;
     if (!view.is_running && has_moved_on && lists_store(view.configuration, view) &&
-        view.configuration.voters() == std::vector{settings_.name}) {
+        view.configuration.voters() == std::vector{settings_.name} && may_campaign) {
       return Decision{Rule::outdated, other};
     }
     if (view.disputed_entry && queried_entry_ && other.is_leader &&

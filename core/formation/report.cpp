@@ -87,6 +87,13 @@ View view_of(const raft::Identity& identity, const replica::RecoveredState& stor
       view.may_have_writes = kv::decode_command(entry.payload) != kv::Command(kv::Noop{});
     }
   }
+  const Member* self = view.configuration.find(identity.node);
+  if (stored.damaged_incarnation != Incarnation{} &&
+      (self == nullptr || self->min_incarnation <= stored.damaged_incarnation)) {
+    view.awaits_readmission = true;
+    view.has_data = true;
+    view.may_have_writes = true;
+  }
   return view;
 }
 

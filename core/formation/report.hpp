@@ -72,6 +72,10 @@ struct View {
   Term last_term{};
   Index configuration_index{};
   std::optional<EtcdLog> etcd{};  // Set while etcd's files have the node's data.
+  bool is_damaged = false;  // The store cannot be opened. The fields describe what is readable.
+  // The store was repaired, and no leader has readmitted it yet. It counts as having data, although
+  // its log may be empty and its configuration old.
+  bool awaits_readmission = false;
 
   // The other fields are set only while the replica runs.
   bool is_running = false;

@@ -46,6 +46,9 @@ RuleInfo info_of(Rule rule) {
     case Rule::ignore_force: return {"ignore_force", Action::run};
     case Rule::force_needs_confirmation:
       return {"force_needs_confirmation", Action::wait, confirmed};
+    case Rule::await_repair: return {"await_repair", Action::wait};
+    case Rule::repair: return {"repair", Action::repair, confirmed};
+    case Rule::irreparable: return {"irreparable", Action::exit};
     case Rule::run: return {"run", Action::run};
     case Rule::stay: return {"stay", Action::wait};
     case Rule::suspect: return {"suspect", Action::wait};

@@ -17,6 +17,7 @@ enum class Action : std::uint8_t {
   join,     // Send Formation::join_query() to Decision::evidence, and pass on only the response.
   discard,  // Delete the store.
   force,    // Make this node the only member of a cluster with a new ID and the stored data.
+  repair,   // Record a loss of writes, and then replace the damaged files.
   restart,  // Stop the replica, and decide again from the store.
   exit,     // End the process. Delete the store first if Record::stage says so.
 };
@@ -68,6 +69,11 @@ enum class Rule : std::uint8_t {
   force,                     // The operator has asked for it, and has not had it yet.
   ignore_force,              // The operator has already had it. The node runs.
   force_needs_confirmation,  // It was ignored, and the cluster has no leader.
+
+  // A member whose log or one of whose small files is damaged.
+  await_repair,  // No leader with a quorum of the other voters has answered.
+  repair,        // Such a leader lists this store.
+  irreparable,   // No other member is known, or the operator wants to force a cluster.
 
   // A member.
   run,               // Nothing speaks against running the replica.

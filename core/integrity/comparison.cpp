@@ -92,7 +92,9 @@ bool Comparison::awaits(Index index) const {
 void Comparison::add(Index index, const NodeId& member, const StateDigest& digest, Timestamps now) {
   if (const auto round = rounds_.find(index); round != rounds_.end()) {
     round->second.digests[member] = digest;
-    round->second.taken_at = member == self_ ? now : round->second.taken_at;
+    if (member == self_) {
+      round->second.taken_at = now;
+    }
   }
 }
 
@@ -151,7 +153,9 @@ Comparison::Verdict Comparison::evaluate(const std::vector<NodeId>& voters) {
   for (auto round = rounds_.lower_bound(confirmed_); round != rounds_.end(); ++round) {
     if (round->second.digests.contains(self_)) {
       const Verdict verdict = evaluate(round->first, round->second, voters);
-      newest = verdict.kind != Verdict::Kind::unknown ? verdict : newest;
+      if (verdict.kind != Verdict::Kind::unknown) {
+        newest = verdict;
+      }
     }
   }
   if (newest.kind == Verdict::Kind::confirmed) {

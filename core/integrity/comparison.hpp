@@ -41,7 +41,9 @@ Check read_check(ByteReader& in);
 // One member's view of the recent comparisons. It holds a bounded number of them.
 class Comparison {
  public:
-  explicit Comparison(NodeId self) : self_(std::move(self)) {}
+  // `differences` is the result of differences() before a restart.
+  explicit Comparison(NodeId self, std::map<NodeId, Index> differences = {})
+      : self_(std::move(self)), differs_at_(std::move(differences)) {}
 
   // Starts a comparison at `index`. Forgets an earlier one there, so that an idle cluster also
   // produces fresh evidence.
@@ -84,6 +86,9 @@ class Comparison {
 
   // Returns the voters whose latest comparable digest differs, with no majority since.
   std::vector<NodeId> opponents() const;
+
+  // Returns the same voters, each with the index at which it last differed.
+  const std::map<NodeId, Index>& differences() const { return differs_at_; }
 
  private:
   struct Round {

@@ -1,5 +1,6 @@
 #include "core/integrity/monitor.hpp"
 
+#include "core/ensure.hpp"
 #include "core/kv/command.hpp"
 #include "core/time_format.hpp"
 
@@ -23,6 +24,14 @@ std::string exposed_since(WallInstant time) {
               : format_rfc3339(time.time_since_epoch() / std::chrono::seconds(1)));
 }
 
+std::map<NodeId, Index> differences_in(const Record& record) {
+  std::map<NodeId, Index> differences;
+  for (const auto& [name, opponent] : record.opponents) {
+    differences[name] = opponent.index;
+  }
+  return differences;
+}
+
 }  // namespace
 
 Monitor::Monitor(const NodeId& self,
@@ -30,31 +39,26 @@ Monitor::Monitor(const NodeId& self,
                  std::string_view record,
                  raft::Raft& raft,
                  event::Recorder& recorder)
-    : self_(self), interval_(interval), raft_(raft), recorder_(recorder) {
-  ByteReader in(record);  // Reads zeros from an empty record.
-  const auto time = [&] { return WallInstant(Duration(in.signed_varint())); };
-  record_ = {
-      in.boolean(),
-      in.boolean(),
-      in.varint(),
-      in.varint(),
-      {std::string(in.text()), std::string(in.text()), std::string(in.text()), time(), time()}};
-  if (std::exchange(record_.is_excluded, false)) {
-    record_.repairs_in_a_row = repairs_in_a_row_max - 1;  // The operator asks for another attempt.
+    : self_(self),
+      interval_(interval),
+      raft_(raft),
+      recorder_(recorder),
+      record_(decode_record(record)),
+      comparison_(self, differences_in(record_)) {
+  if (record_.is_excluded) {  // The operator asks for another attempt.
+    record_.is_excluded = false;
+    record_.repairs_in_a_row = repairs_in_a_row_max - 1;
+  }
+  if (record_.repairs_in_a_row > 0) {
+    probation_left_ = probation_scrubs;
+  }
+  if (is_disputed()) {
+    disputed_rounds_ = disputed_rounds_min;
   }
 }
 
 void Monitor::save(raft::StepContext& ctx) const {
-  ByteWriter out(ctx.out.write.integrity_record.emplace());
-  out.boolean(record_.needs_confirmation);
-  out.boolean(record_.is_excluded);
-  out.varint(record_.repairs);
-  out.varint(record_.repairs_in_a_row);
-  out.text(record_.incident.fault);
-  out.text(record_.incident.description);
-  out.text(record_.incident.exposure);
-  out.signed_varint(record_.incident.found_at.time_since_epoch().count());
-  out.signed_varint(record_.incident.repaired_at.time_since_epoch().count());
+  ctx.out.write.integrity_record = encode_record(record_);
 }
 
 void Monitor::log(raft::StepContext& ctx,
@@ -86,22 +90,23 @@ std::size_t Monitor::other_intact_voters() const {
 }
 
 Condition Monitor::impaired_condition() const {
-  if (previous_condition_ == Condition::reloading) {
+  if (must_reload_) {
     return Condition::reloading;
   }
-  // With damaged values, the digests are still right, so they first serve to confirm the leader.
-  const bool is_replaced = has(Fault::values) && can_be_replaced();
-  if (has(Fault::memory) || has(Fault::unreadable) || has(Fault::outvoted) ||
-      (is_replaced && (decided_at_ != Index{} || is_apply_blocked_))) {
+  const bool needs_snapshot = has(Fault::unreadable) || has(Fault::outvoted) ||
+                              (missing_values_ == MissingValues::needed && can_be_replaced());
+  if (has(Fault::memory) || needs_snapshot) {
     const bool is_spare =
         other_intact_voters() >= raft::quorum_size(raft_.configuration().voters().size());
-    return record_.repairs_in_a_row >= repairs_in_a_row_max && is_spare ? Condition::excluded
-           : has(Fault::memory)                                         ? Condition::reloading
-                                                                        : Condition::repairing;
+    if (record_.repairs_in_a_row >= repairs_in_a_row_max && is_spare) {
+      return Condition::excluded;
+    }
+    return has(Fault::memory) ? Condition::reloading : Condition::repairing;
   }
-  return record_.needs_confirmation || is_replaced ? Condition::verifying
-         : has(Fault::values)                      ? Condition::degraded
-                                                   : Condition::intact;
+  if (record_.needs_confirmation) {
+    return Condition::verifying;
+  }
+  return missing_values_ == MissingValues::none ? Condition::intact : Condition::degraded;
 }
 
 // A member that would decline the leadership must not count as a replacement.
@@ -110,21 +115,29 @@ Condition Monitor::reported_condition() const {
   return std::max(condition(), can_lead ? Condition::intact : Condition::degraded);
 }
 
+std::string Monitor::exposure_of(Fault fault) const {
+  if (record_.needs_confirmation) {
+    return record_.incident.exposure;  // That of an outvoted state outlasts later faults.
+  }
+  if (fault == Fault::outvoted) {
+    return exposed_since(agreed_at_.wall);
+  }
+  if (fault == Fault::memory) {
+    return exposed_since(scrub_started_at_);
+  }
+  return "no client has received damaged data";
+}
+
 void Monitor::on_fault(raft::StepContext& ctx, Fault fault, const std::string& description) {
   const bool is_known = has(fault);
   if (is_known && (fault != Fault::values || faults_[fault] == description)) {
     return;
   }
   faults_[fault] = description;
-  // The exposure of an outvoted state must not be overwritten by a later fault.
-  if (!record_.needs_confirmation) {
-    record_.incident.exposure = fault == Fault::outvoted ? exposed_since(agreed_at_.wall)
-                                : fault == Fault::memory ? exposed_since(scrub_started_at_)
-                                                         : "no client has received damaged data";
-  }
+  probation_left_ = std::max(probation_left_, 1);
   record_.incident = {fault_names.at(static_cast<std::size_t>(fault)),
                       description,
-                      record_.incident.exposure,
+                      exposure_of(fault),
                       ctx.now.wall};
   record_.needs_confirmation |= fault == Fault::outvoted;
   save(ctx);
@@ -137,79 +150,104 @@ void Monitor::on_fault(raft::StepContext& ctx, Fault fault, const std::string& d
 
 // Whatever the process has cached from an outvoted state is wrong too, so it starts again.
 void Monitor::on_state_replaced(raft::StepContext& ctx) {
-  comparison_.reset();
-  if (faults_.erase(Fault::outvoted) > 0) {
-    faults_.try_emplace(Fault::memory);
-  }
-  if (faults_.erase(Fault::values) + faults_.erase(Fault::unreadable) > 0 && !has(Fault::memory)) {
-    probation_left_ = 1;
+  if (has(Fault::outvoted)) {
+    must_reload_ = true;
+  } else if (condition() == Condition::repairing) {
     ++record_.repairs_in_a_row;
     save(ctx);
   }
-  faults_.erase(Fault::state_file);
+  for (const Fault fault : {Fault::state_file, Fault::values, Fault::unreadable, Fault::outvoted}) {
+    faults_.erase(fault);
+  }
+  missing_values_ = MissingValues::none;
+  comparison_.reset();
+  save_opponents(ctx);
 }
 
 void Monitor::on_scrubbed(raft::StepContext& ctx, WallInstant started_at) {
   scrub_started_at_ = started_at;
   scrubbed_at_ = ctx.now.wall;
-  if (record_.repairs_in_a_row > 0 && !record_.incident.is_open() &&
-      started_at >= record_.incident.repaired_at && --probation_left_ <= 0) {
+  const Incident& incident = record_.incident;
+  const WallInstant changed_at = std::max(incident.found_at, incident.repaired_at);
+  const bool has_overlapped = started_at < changed_at && changed_at <= ctx.now.wall;
+  if (!is_on_probation() || has_overlapped) {
+    return;
+  }
+  --probation_left_;
+  if (!is_on_probation() && !incident.is_open() && record_.repairs_in_a_row > 0) {
     record_.repairs_in_a_row = 0;
     save(ctx);
   }
 }
 
-void Monitor::on_condition_changed(raft::StepContext& ctx) {
-  previous_condition_ = condition();
+void Monitor::enter(raft::StepContext& ctx, Condition next) {
+  ensure(entered_ != Condition::reloading, "only a restart ends a reload");
+  entered_ = next;
   owes_report_ = true;
   next_check_ = ctx.now.mono;
-  record_.is_excluded = condition() == Condition::excluded;
-  if (condition() == Condition::degraded) {
-    log(ctx,
-        "error",
-        "serving all but the damaged values, because no intact member can take over",
-        std::string(damaged_values_advice));
-  } else if (condition() == Condition::repairing) {
-    log(ctx, "warn", "not serving clients until an intact member has sent its state", "");
-  } else if (condition() == Condition::reloading) {
-    ++record_.repairs_in_a_row;
-    log(ctx, "warn", "reloading the state from disk", "");
-  } else if (condition() == Condition::excluded) {
-    log(ctx,
-        "error",
-        "staying out of service after repeated repairs",
-        std::string(exclusion_advice));
+  record_.is_excluded = false;
+  switch (next) {
+    case Condition::intact:
+    case Condition::verifying:
+      break;
+    case Condition::degraded:
+      become_degraded(ctx);
+      break;
+    case Condition::repairing:
+      begin_repair(ctx);
+      break;
+    case Condition::reloading:
+      begin_reload(ctx);
+      break;
+    case Condition::excluded:
+      become_excluded(ctx);
+      break;
   }
   save(ctx);
 }
 
-void Monitor::advance(raft::StepContext& ctx, bool has_alarm) {
-  if (condition() != previous_condition_) {
-    on_condition_changed(ctx);
-  }
-  if (record_.incident.is_open() && faults_.empty() && !record_.needs_confirmation &&
-      !raft_.is_rolled_back()) {
-    record_.incident.repaired_at = std::max(ctx.now.wall, WallInstant(Duration(1)));  // Never 0.
-    ++record_.repairs;
-    save(ctx);
-    log(ctx, "warn", "repaired this member", "", event::log_codes::repaired);
-  }
-  using enum raft::Raft::Takeover;
-  raft_.set_takeover(!may_serve() ? never : is_leader_wrong_ ? with_low_space : with_enough_space);
-  if (!std::exchange(is_leading_, raft_.is_leader() && compares()) && is_leading_) {
-    leading_since_ = next_check_ = ctx.now.mono;
-    reports_.clear();
-  }
-  if (is_leading_ && ctx.now.mono >= next_check_) {
-    lead(ctx, has_alarm);
-  }
-  // A disputed leader may be unable to commit its own removal, because it completes no snapshot.
-  if (raft_.is_leader() &&
-      (!may_serve() || (is_disputed() && !raft_.configuration().is_voter(self_))) &&
-      !raft_.is_transferring()) {
-    hand_over(ctx);
-  }
-  if (std::exchange(owes_report_, false) && compares() && !raft_.is_leader() && raft_.leader()) {
+void Monitor::become_degraded(raft::StepContext& ctx) {
+  log(ctx,
+      "error",
+      "serving all but the damaged values, because no member has supplied them",
+      std::string(damaged_values_advice));
+}
+
+void Monitor::begin_repair(raft::StepContext& ctx) {
+  ensure(!has(Fault::memory), "no snapshot is received into damaged memory");
+  log(ctx, "warn", "not serving clients until an intact member has sent its state", "");
+}
+
+void Monitor::begin_reload(raft::StepContext& ctx) {
+  must_reload_ = true;
+  ++record_.repairs_in_a_row;
+  log(ctx, "warn", "reloading the state from disk", "");
+}
+
+void Monitor::become_excluded(raft::StepContext& ctx) {
+  ensure(can_be_replaced(), "the last intact voter is never excluded");
+  record_.is_excluded = true;
+  log(ctx, "error", "staying out of service after repeated repairs", std::string(exclusion_advice));
+}
+
+void Monitor::close_incident(raft::StepContext& ctx) {
+  record_.incident.repaired_at = std::max(ctx.now.wall, WallInstant(Duration(1)));  // Never 0.
+  ++record_.repairs;
+  probation_left_ = std::max(probation_left_, 1);
+  save(ctx);
+  log(ctx, "warn", "repaired this member", "", event::log_codes::repaired);
+}
+
+void Monitor::begin_leading(Instant now) {
+  is_leading_ = true;
+  leading_since_ = now;
+  next_check_ = now;
+  reports_.clear();
+}
+
+void Monitor::report_to_leader(raft::StepContext& ctx) {
+  owes_report_ = false;
+  if (compares() && !raft_.is_leader() && raft_.leader()) {
     send(ctx,
          *raft_.leader(),
          {.condition = reported_condition(),
@@ -219,14 +257,61 @@ void Monitor::advance(raft::StepContext& ctx, bool has_alarm) {
   }
 }
 
+void Monitor::advance(raft::StepContext& ctx, bool has_alarm) {
+  if (condition() != entered_) {
+    enter(ctx, condition());
+  }
+  if (record_.incident.is_open() && faults_.empty() && condition() == Condition::intact &&
+      !raft_.is_rolled_back()) {
+    close_incident(ctx);
+  }
+  using enum raft::Raft::Takeover;
+  if (may_serve()) {
+    raft_.set_takeover(is_leader_wrong_ ? with_low_space : with_enough_space);
+  } else {
+    raft_.set_takeover(never);
+  }
+  if (!raft_.is_leader() || !compares()) {
+    is_leading_ = false;
+  } else if (!is_leading_) {
+    begin_leading(ctx.now.mono);
+  }
+  if (is_leading_ && ctx.now.mono >= next_check_) {
+    lead(ctx, has_alarm);
+  }
+  // A leader with missing values sends no snapshots, and cannot ask members of earlier versions.
+  const bool is_in_the_way = is_leading_ && condition() == Condition::degraded &&
+                             (raft_.configuration().version < raft::ValueRequest::first_version ||
+                              !raft_.peers_awaiting_snapshot().empty());
+  // A disputed leader may be unable to commit its own removal, because it completes no snapshot.
+  const bool is_unfit = !may_serve() || (is_disputed() && !raft_.configuration().is_voter(self_));
+  if (raft_.is_leader() && (is_unfit || is_in_the_way) && !raft_.is_transferring()) {
+    hand_over(ctx);
+  }
+  if (owes_report_) {
+    report_to_leader(ctx);
+  }
+  check_invariants();
+}
+
+void Monitor::check_invariants() const {
+  ensure(faults_.empty() || record_.incident.is_open(), "a fault belongs to an open incident");
+  ensure(!has(Fault::outvoted) || record_.needs_confirmation, "an outvoted state is on record");
+  ensure(!record_.needs_confirmation || !may_serve(), "an unconfirmed member serves nothing");
+  ensure(missing_values_ == MissingValues::none || has(Fault::values),
+         "only damaged values are missing");
+  ensure(record_.opponents.size() == comparison_.differences().size(), "each dispute is on record");
+}
+
 IntegrityStatus Monitor::status() const {
-  return {
-      condition(),
-      record_.incident,
-      record_.repairs,
-      agreed_at_.wall,
-      scrubbed_at_,
-      disputed_rounds_ >= disputed_rounds_min ? comparison_.opponents() : std::vector<NodeId>()};
+  return {.condition = condition(),
+          .incident = record_.incident,
+          .repairs = record_.repairs,
+          .agreed_at = agreed_at_.wall,
+          .scrubbed_at = scrubbed_at_,
+          .disputed_with = disputed_rounds_ >= disputed_rounds_min ? comparison_.opponents()
+                                                                   : std::vector<NodeId>(),
+          .is_on_probation = is_on_probation()};
 }
 
 // ---- Comparing ----
@@ -270,25 +355,58 @@ void Monitor::on_digest(raft::StepContext& ctx, Index index, const StateDigest& 
   evaluate(ctx);
 }
 
+void Monitor::forget_replaced_opponents() {
+  for (const auto& [name, opponent] : record_.opponents) {
+    const Member* member = raft_.configuration().find(name);
+    if (member != nullptr && opponent.storage_id.value != 0 &&
+        member->storage_id != opponent.storage_id) {
+      comparison_.forget(name);
+    }
+  }
+}
+
+// Each round of a dispute has a later index, which is not worth a write.
+void Monitor::save_opponents(raft::StepContext& ctx) {
+  const auto is_same_voter = [](const auto& a, const auto& b) { return a.first == b.first; };
+  if (std::ranges::equal(record_.opponents, comparison_.differences(), is_same_voter)) {
+    return;
+  }
+  record_.opponents.clear();
+  for (const auto& [name, index] : comparison_.differences()) {
+    record_.opponents[name] = {raft_.configuration().members.at(name).storage_id, index};
+  }
+  save(ctx);
+}
+
+void Monitor::on_confirmed(raft::StepContext& ctx, Timestamps taken_at) {
+  if (taken_at.mono != agreed_at_.mono) {
+    disputed_rounds_ = 0;
+  }
+  agreed_at_ = taken_at;
+  if (record_.needs_confirmation) {
+    record_.needs_confirmation = false;
+    save(ctx);
+  }
+}
+
 void Monitor::evaluate(raft::StepContext& ctx) {
   using enum Comparison::Verdict::Kind;
+  forget_replaced_opponents();
   const Comparison::Verdict verdict = comparison_.evaluate(raft_.configuration().voters());
+  save_opponents(ctx);
   // An older split may include a digest that its member has since withdrawn.
   split_at_ =
       verdict.kind == split && verdict.taken_at.mono > leading_since_ ? verdict.index : Index{};
-  decided_at_ = verdict.kind == outvoted || verdict.kind == confirmed ? verdict.index : decided_at_;
+  if (verdict.kind == outvoted || verdict.kind == confirmed) {
+    decided_at_ = verdict.index;
+  }
   if (verdict.kind == outvoted) {
     on_fault(ctx,
              Fault::outvoted,
              "a majority had another state at log index " + std::to_string(verdict.index.value) +
                  ": " + verdict.difference);
   } else if (verdict.kind == confirmed && may_apply()) {
-    disputed_rounds_ = std::exchange(agreed_at_, verdict.taken_at).mono == verdict.taken_at.mono
-                           ? disputed_rounds_
-                           : 0;
-    if (std::exchange(record_.needs_confirmation, false)) {
-      save(ctx);
-    }
+    on_confirmed(ctx, verdict.taken_at);
   }
 }
 
@@ -296,7 +414,13 @@ void Monitor::track_dispute(raft::StepContext& ctx) {
   const std::vector<NodeId> opponents = comparison_.opponents();
   if (opponents.empty() || !may_apply()) {
     disputed_rounds_ = 0;
-  } else if (disputed_rounds_ < disputed_rounds_min && ++disputed_rounds_ == disputed_rounds_min) {
+    return;
+  }
+  if (disputed_rounds_ == disputed_rounds_min) {
+    return;
+  }
+  ++disputed_rounds_;
+  if (disputed_rounds_ == disputed_rounds_min) {
     recorder_.record(ctx,
                      event::LogLine{"error",
                                     "integrity",
@@ -354,9 +478,11 @@ void Monitor::hand_over(raft::StepContext& ctx) {
     raft_.transfer_leadership(ctx, std::nullopt);
     return;
   }
+  const Condition worst =
+      condition() == Condition::degraded ? Condition::intact : Condition::degraded;
   std::set<std::tuple<Condition, bool, NodeId>> candidates;
   for (const auto& [peer, report] : reports_) {
-    if (report.condition <= Condition::degraded && raft_.configuration().is_voter(peer) &&
+    if (report.condition <= worst && raft_.configuration().is_voter(peer) &&
         raft_.is_recently_active(peer, ctx.now.mono) &&
         raft_.progress_of(peer)->state() != raft::Progress::State::snapshot) {
       candidates.emplace(report.condition, peer <= last_successor_, peer);

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/integrity/comparison.hpp"
+#include "core/integrity/record.hpp"
 #include "core/raft/raft.hpp"
 
 // Decides whether a member's state can be trusted, and how it is repaired.
@@ -14,17 +15,20 @@
 // its next announcement, and each member checks only itself (comparison.hpp). None of this uses the
 // log. Checksums are the second source of evidence, which reads and the scrub supply.
 //
-//   Fault        Serves clients            Repair
-//   state_file   yes                       writes state.db again from memory
-//   log_file     yes                       writes the log again from memory
-//   memory       no                        starts again from its disk
-//   values       if none can take over     a snapshot from the leader
-//   unreadable   no                        a snapshot from the leader
-//   outvoted     no                        a backup, a snapshot, and a start from that
+//   Fault        Condition                         Repair
+//   state_file   intact                            writes state.db again from memory
+//   log_file     intact                            writes the log again from memory
+//   values       intact, or degraded               fetches them from any member
+//   memory       reloading                         starts again from its disk
+//   unreadable   repairing                         a snapshot from the leader
+//   outvoted     repairing, reloading, verifying   a backup, a snapshot, and a start from that
 //
 // Rules.
-//   * A member that waits for a repair applies no entries, but still votes and stores them. As the
-//     leader, it hands over as soon as an intact voter has its log.
+//   * A damaged value needs a snapshot only if an entry compares it, and the others have moved on.
+//   * A member that waits for a snapshot applies no entries, but still votes and stores them. As
+//     the leader, it hands over as soon as an intact voter has its log.
+//   * A dispute outlasts restarts. It ends with a majority, or if either side is replaced or
+//   leaves.
 //   * An outvoted member serves again only after a majority has confirmed it, even if it restarts.
 //   * Without a majority, nothing is repaired. CORRUPT is raised only if none is possible.
 //   * A snapshot is completed only once a majority has confirmed its sender. If the voters that
@@ -38,13 +42,20 @@ enum class Fault : std::uint8_t {
   state_file,
   log_file,
   memory,
-  values,      // Values whose only copy on this member is damaged.
+  values,      // The disk has lost values, or their replacements are not saved yet.
   unreadable,  // The state could not be loaded at the start.
   outvoted,
 };
 
-// Repairs are "in a row" unless a whole scrub between them has found nothing. After a reload, which
-// is followed by a scrub at once, it takes this many.
+// What asking the other members for the damaged values has left over.
+enum class MissingValues : std::uint8_t {
+  none,
+  some,
+  needed,  // The next entry needs one, and only a snapshot could replace that entry.
+};
+
+// Reloads and snapshots are "in a row" unless a whole scrub between them has found nothing. After a
+// reload, which is followed by a scrub at once, it takes this many.
 constexpr int probation_scrubs = 3;
 constexpr std::uint64_t repairs_in_a_row_max = 5;
 
@@ -72,8 +83,9 @@ class Monitor {
 
   void on_fault_gone(Fault fault) { faults_.erase(fault); }
 
-  // Reports that the next entry needs a damaged value.
-  void on_apply_blocked() { is_apply_blocked_ = true; }
+  // Reports how the fetching of values stands. Requires: has(Fault::values), unless none is
+  // missing.
+  void set_missing_values(MissingValues missing) { missing_values_ = missing; }
 
   // Reports that a snapshot from the leader is durable and has replaced the state.
   void on_state_replaced(raft::StepContext& ctx);
@@ -95,8 +107,8 @@ class Monitor {
   Instant deadline() const { return is_leading_ ? next_check_ : Instant::max(); }
 
   Condition condition() const {
-    return faults_.empty() && !record_.needs_confirmation ? Condition::intact
-                                                          : impaired_condition();
+    return faults_.empty() && !record_.needs_confirmation && !must_reload_ ? Condition::intact
+                                                                           : impaired_condition();
   }
 
   bool has(Fault fault) const { return faults_.contains(fault); }
@@ -112,7 +124,13 @@ class Monitor {
 
   // Returns true while a voter differs and no majority has decided. The log should then be kept,
   // because a missing voter can decide only by applying it.
-  bool is_disputed() const { return !comparison_.opponents().empty(); }
+  bool is_disputed() const { return !comparison_.differences().empty(); }
+
+  // Returns true while too few scrubs have passed since the latest damage or repair.
+  bool is_on_probation() const { return probation_left_ > 0; }
+
+  // Returns the condition that `peer` has last reported to this leader.
+  Condition condition_of(const NodeId& peer) const;
 
   // Returns the peers to which the leader should send a snapshot, for their log or as a repair.
   std::vector<NodeId> snapshot_receivers() const;
@@ -123,25 +141,30 @@ class Monitor {
   IntegrityStatus status() const;
 
  private:
-  // What survives a restart.
-  struct Record {
-    bool needs_confirmation = false;
-    bool is_excluded = false;
-    std::uint64_t repairs = 0;
-    std::uint64_t repairs_in_a_row = 0;
-    Incident incident{};
-  };
-
   bool compares() const;
   std::size_t other_intact_voters() const;
   Condition impaired_condition() const;
   Condition reported_condition() const;
-  Condition condition_of(const NodeId& peer) const;
+  std::string exposure_of(Fault fault) const;
   void lead(raft::StepContext& ctx, bool has_alarm);
   void find_intact_voters(Instant now);
   void hand_over(raft::StepContext& ctx);
   void evaluate(raft::StepContext& ctx);
-  void on_condition_changed(raft::StepContext& ctx);
+  void report_to_leader(raft::StepContext& ctx);
+  void check_invariants() const;
+
+  // The transitions.
+  void enter(raft::StepContext& ctx, Condition next);
+  void become_degraded(raft::StepContext& ctx);
+  void begin_repair(raft::StepContext& ctx);
+  void begin_reload(raft::StepContext& ctx);
+  void become_excluded(raft::StepContext& ctx);
+  void close_incident(raft::StepContext& ctx);
+  void on_confirmed(raft::StepContext& ctx, Timestamps taken_at);
+  void begin_leading(Instant now);
+
+  void forget_replaced_opponents();
+  void save_opponents(raft::StepContext& ctx);
   void track_dispute(raft::StepContext& ctx);
   void send(raft::StepContext& ctx, const NodeId& to, const Check& check);
   void save(raft::StepContext& ctx) const;
@@ -157,15 +180,16 @@ class Monitor {
   event::Recorder& recorder_;
   Record record_;
   std::map<Fault, std::string> faults_;
-  Condition previous_condition_ = Condition::intact;
-  Comparison comparison_{self_};
+  MissingValues missing_values_ = MissingValues::none;
+  bool must_reload_ = false;
+  Condition entered_ = Condition::intact;  // The condition at the latest advance().
+  Comparison comparison_;
   std::vector<NodeId> intact_voters_ = raft_.configuration().voters();
   bool owes_report_ = false;
-  bool is_apply_blocked_ = false;
   Index decided_at_;
   bool is_leader_wrong_ = false;
   int disputed_rounds_ = 0;
-  int probation_left_ = probation_scrubs;
+  int probation_left_ = 0;  // In scrubs.
   Timestamps agreed_at_{};
   WallInstant scrub_started_at_;  // Of the latest complete scrub.
   WallInstant scrubbed_at_;

@@ -1,6 +1,7 @@
 // The StateMachine methods that find damage.
 
 #include "core/json_writer.hpp"
+#include "core/kv/damaged_values.hpp"
 #include "core/kv/state_machine.hpp"
 
 namespace graftd::kv {
@@ -8,13 +9,6 @@ namespace {
 
 // What visiting one key, change or lease costs besides its bytes.
 constexpr std::uint64_t scrubbed_item_bytes = 192;
-constexpr std::size_t named_keys_max = 5;
-constexpr std::size_t named_key_bytes_max = 200;
-
-std::string name_key(std::string_view key) {
-  return quote_key(key.substr(0, named_key_bytes_max)) +
-         (key.size() > named_key_bytes_max ? "..." : "");
-}
 
 }  // namespace
 
@@ -41,8 +35,8 @@ void StateMachine::scrub_version(const SharedBytes& key,
                                  std::uint64_t& bytes) {
   verify(key, versioned);
   Value value = versioned != nullptr ? versioned->value : Value();
-  bytes -= std::min(
-      bytes, scrubbed_item_bytes + key.size() + (value.load_if_resident() ? value.size() : 0));
+  const std::size_t value_bytes = value.load_if_resident() ? value.size() : 0;
+  bytes -= std::min(bytes, scrubbed_item_bytes + key.size() + value_bytes);
   if (value.damage() == ValueCell::Damage::memory) {
     memory_damage_ = "key " + name_key(key);
   }
@@ -99,33 +93,6 @@ bool StateMachine::scrub(std::uint64_t bytes) {
     scrub_ = {};
   }
   return has_intact_leases.has_value();
-}
-
-std::string StateMachine::find_damaged_keys() const {
-  std::set<std::string_view> keys;
-  const auto visit = [&](std::string_view key, const Value& value) {
-    if (value.damage() == ValueCell::Damage::memory) {
-      memory_damage_ = "key " + name_key(key);
-    } else if (value.damage() == ValueCell::Damage::disk) {
-      keys.insert(key);
-    }
-  };
-  for (auto cursor = keys_.first(); cursor.item() != nullptr; cursor.advance()) {
-    visit(cursor.item()->key, cursor.item()->versioned.value);
-  }
-  for (const KeyChange& change : history_.changes()) {
-    if (change.old_value && change.revision > history_.compacted()) {
-      visit(change.key, change.old_value->value);
-    }
-  }
-  std::string names;
-  for (std::size_t named = 0; const std::string_view key : keys) {
-    if (named++ == named_keys_max) {
-      return names + " and " + std::to_string(keys.size() - named_keys_max) + " more";
-    }
-    names += (named > 1 ? ", " : keys.size() > 1 ? "keys " : "key ") + name_key(key);
-  }
-  return names;
 }
 
 }  // namespace graftd::kv

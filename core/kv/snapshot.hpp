@@ -62,11 +62,20 @@ struct SnapshotChunk {
   std::vector<KeyVersion> changes{};  // The next part of the history, which is loaded after `kvs`.
   // The snapshot is the member's own state, whose large values stay in their files.
   bool is_rewrite = false;
+  // In the first chunk of a repair, the size of the whole state. Without room for that, nothing is
+  // written.
+  std::uint64_t state_bytes = 0;
 };
 
-// A background write to the snapshot on disk: an incremental save, or one chunk of a full snapshot.
-// Each write is atomic.
-using SnapshotWrite = std::variant<SnapshotDelta, SnapshotChunk>;
+// A disk write that gives values a new place after ValueCell::restore(). The snapshot's contents
+// and position stay as they are.
+struct RestoredValues {
+  std::vector<Value> values;
+};
+
+// A background write to the snapshot on disk: an incremental save, one chunk of a full snapshot, or
+// restored values. Each write is atomic.
+using SnapshotWrite = std::variant<SnapshotDelta, SnapshotChunk, RestoredValues>;
 
 // Encodes snapshot metadata in the format used on disk and in snapshot transfers.
 void write_snapshot_metadata(ByteWriter& out, const SnapshotMetadata& metadata);

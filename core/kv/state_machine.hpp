@@ -288,10 +288,6 @@ class StateMachine {
   // end of a pass, after which the next call starts over.
   bool scrub(std::uint64_t bytes);
 
-  // Searches the whole store for current and historical values that a read has found damaged on
-  // disk. Returns their keys as a phrase for a message, or an empty string. Does no I/O.
-  std::string find_damaged_keys() const;
-
   // ---- Snapshots ----
 
   // Sets a key while a snapshot is being loaded, without recording history or advancing the

@@ -213,6 +213,8 @@ struct RecoveredLog {
   // A recent LogWrite::commit, or 0. It only keeps a leader whose majority was rolled back from
   // overwriting these entries.
   Index commit{};
+  // The latest `lost_incarnation` that was due to damaged files, or 0. The whole log may be gone.
+  Incarnation damaged_incarnation{};
 };
 
 // All that Raft knows about a snapshot (thesis §5.1). The contents belong to the state machine.

@@ -239,6 +239,9 @@ std::string_view Raft::vote_rejection_reason(const Message& message,
   if (is_rolled_back() && (!request.unanimous || commit_ > snapshot_.index)) {
     return "forgot";
   }
+  if (damaged_incarnation_ != Incarnation{} && !is_superseded(self_, damaged_incarnation_)) {
+    return "forgot";  // The log that was set aside may be more advanced than the candidate's.
+  }
   if (!request.pre_vote && hard_state_.vote && hard_state_.vote != message.from) {
     return "already-voted";
   }

@@ -37,6 +37,9 @@
 // a demotion. Rolled-back servers that have resumed service hold a second history, which only an
 // operator may discard. A rolled-back server therefore never campaigns, and does not vote even in
 // such an election if it has committed entries since its snapshot.
+//
+// A server that has replaced damaged files at its start reports itself as rolled back. It votes in
+// no election until its log has the readmission, and thus every entry that was committed before.
 
 namespace graftd::raft {
 

@@ -8,6 +8,11 @@
 
 namespace graftd::raft {
 
+bool is_traced(const MessageBody& body) {
+  return !std::holds_alternative<StateCheck>(body) && !std::holds_alternative<ValueRequest>(body) &&
+         !std::holds_alternative<ValueReply>(body);
+}
+
 std::string_view kind_name(const MessageBody& body) {
   return std::visit(
       Overloaded{
@@ -28,6 +33,8 @@ std::string_view kind_name(const MessageBody& body) {
           [](const ReadIndexRequest&) -> std::string_view { return "ReadIndex"; },
           [](const ReadIndexReply&) -> std::string_view { return "ReadIndexReply"; },
           [](const StateCheck&) -> std::string_view { return "StateCheck"; },
+          [](const ValueRequest&) -> std::string_view { return "ValueRequest"; },
+          [](const ValueReply&) -> std::string_view { return "ValueReply"; },
       },
       body);
 }
@@ -49,6 +56,8 @@ enum class Kind : std::uint8_t {
   read_index_request = 11,
   read_index_reply = 12,
   state_check = 13,
+  value_request = 14,
+  value_reply = 15,
 };
 
 void write_body(ByteWriter& out, const AppendRequest& request) {
@@ -240,6 +249,10 @@ void write_body(ByteWriter& out, const ReadIndexReply& reply) {
 
 void write_body(ByteWriter& out, const StateCheck& check) { out.text(check.data); }
 
+void write_body(ByteWriter& out, const ValueRequest& request) { out.text(request.data); }
+
+void write_body(ByteWriter& out, const ValueReply& reply) { out.text(reply.data); }
+
 Kind tag_of(const MessageBody& body) {
   return std::visit(Overloaded{
                         [](const AppendRequest&) { return Kind::append_request; },
@@ -255,6 +268,8 @@ Kind tag_of(const MessageBody& body) {
                         [](const ReadIndexRequest&) { return Kind::read_index_request; },
                         [](const ReadIndexReply&) { return Kind::read_index_reply; },
                         [](const StateCheck&) { return Kind::state_check; },
+                        [](const ValueRequest&) { return Kind::value_request; },
+                        [](const ValueReply&) { return Kind::value_reply; },
                     },
                     body);
 }
@@ -281,6 +296,10 @@ MessageBody read_body(ByteReader& in, Kind kind) {
       return read_forward_request(in);
     case Kind::forward_reply:
       return read_forward_reply(in);
+    case Kind::value_request:
+      return ValueRequest{std::string(in.text())};
+    case Kind::value_reply:
+      return ValueReply{std::string(in.text())};
     case Kind::state_check:
       return StateCheck{std::string(in.text())};
     case Kind::read_index_request:

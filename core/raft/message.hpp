@@ -154,6 +154,18 @@ struct StateCheck {
   std::string data{};  // Opaque to Raft.
 };
 
+// Asks any member for values that the sender's disk has lost (core/replica/repair).
+struct ValueRequest {
+  static constexpr std::uint8_t first_version = 3;  // Of the peer protocol.
+
+  std::string data{};  // Opaque to Raft.
+};
+
+// The reply to a ValueRequest.
+struct ValueReply {
+  std::string data{};  // Opaque to Raft.
+};
+
 // The contents of a Message: one of the requests, replies and notices that servers exchange.
 using MessageBody = std::variant<AppendRequest,
                                  AppendReply,
@@ -167,7 +179,9 @@ using MessageBody = std::variant<AppendRequest,
                                  WriteInProgress,
                                  ReadIndexRequest,
                                  ReadIndexReply,
-                                 StateCheck>;
+                                 StateCheck,
+                                 ValueRequest,
+                                 ValueReply>;
 
 // A message from one server to another: the header that all kinds share, and the body.
 struct Message {
@@ -178,6 +192,9 @@ struct Message {
   Term term;  // The sender's current term.
   MessageBody body;
 };
+
+// Returns false for the messages that appear in no event, because they are no part of Raft.
+bool is_traced(const MessageBody& body);
 
 // Returns the name of the message's kind as it appears in events and logs, for example
 // "AppendEntries", "AppendEntriesReply" or "PreVote".

@@ -61,6 +61,8 @@ event::MessageFields to_event_fields(const MessageBody& body) {
                  [](const ForwardRequest&) {},
                  [](const ForwardReply&) {},
                  [](const StateCheck&) {},
+                 [](const ValueRequest&) {},
+                 [](const ValueReply&) {},
              },
              body);
   return fields;
@@ -81,6 +83,7 @@ Raft::Raft(const Identity& identity,
       incarnations_(identity.incarnations),
       peer_incarnations_(std::move(recovered.peer_incarnations)),
       lost_incarnation_(recovered.lost_incarnation),
+      damaged_incarnation_(recovered.damaged_incarnation),
       recovered_commit_(recovered.commit),
       options_(options),
       commands_(commands),
@@ -190,6 +193,8 @@ bool Raft::receive(StepContext& ctx, const ReceivedMessage& received) {
                  [](const ForwardRequest&) {},
                  [](const ForwardReply&) {},
                  [](const StateCheck&) {},
+                 [](const ValueRequest&) {},
+                 [](const ValueReply&) {},
              },
              message.body);
   return true;
@@ -406,7 +411,7 @@ void Raft::record_send(StepContext& ctx, const Message& message) {
 }
 
 void Raft::record_receive(StepContext& ctx, const Message& message, bool resets_timer) {
-  if (!recorder_.is_full_trace() || std::holds_alternative<StateCheck>(message.body)) {
+  if (!recorder_.is_full_trace() || !is_traced(message.body)) {
     return;
   }
   std::string_view result = message.term < term() ? "stale-term" : "ok";

@@ -640,9 +640,10 @@ class Raft {
   std::map<NodeId, Rollback> rollbacks_;   // The peers that were found to be rolled back.
   PeerIncarnations handshakes_;            // The latest handshake of each peer; not persisted.
   bool needs_all_votes_ = false;           // The current pre-vote or election is unanimous.
-  Incarnation lost_incarnation_{};  // The incarnation that this server's disk has lost, or 0.
-  Index disputed_;                  // See disputed_index().
-  const Index recovered_commit_;    // See RecoveredLog::commit.
+  Incarnation lost_incarnation_{};     // The incarnation that this server's disk has lost, or 0.
+  Incarnation damaged_incarnation_{};  // See RecoveredLog.
+  Index disputed_;                     // See disputed_index().
+  const Index recovered_commit_;       // See RecoveredLog::commit.
   const Options& options_;
   CommandInspector commands_;
   event::Recorder& recorder_;

@@ -17,12 +17,15 @@
 #include "core/replica/reads/read_service.hpp"
 #include "core/replica/reads/read_views.hpp"
 #include "core/replica/reads/txn_result_reader.hpp"
+#include "core/replica/repair/damage_handler.hpp"
+#include "core/replica/repair/state_rewriter.hpp"
 #include "core/replica/requests/admission_control.hpp"
 #include "core/replica/requests/pending_requests.hpp"
 #include "core/replica/requests/request_tracer.hpp"
 #include "core/replica/requests/request_traits.hpp"
 #include "core/replica/requests/responder.hpp"
 #include "core/replica/snapshots/snapshot_manager.hpp"
+#include "core/replica/snapshots/snapshot_receiver.hpp"
 #include "core/replica/snapshots/snapshot_sender.hpp"
 #include "core/replica/watches/watch_hub.hpp"
 #include "core/replica/writes/forwarder.hpp"
@@ -48,20 +51,6 @@ constexpr Duration slow_entry_duration = std::chrono::milliseconds(100);
 constexpr std::uint64_t slow_entry_slices = 16;
 // With this many slices, it is logged however fast the machine is.
 constexpr std::uint64_t large_entry_slices = 256;
-// The search for damaged values blocks the replica, so it runs at most once per this time per key.
-constexpr Duration damage_search_pause = std::chrono::microseconds(2);
-// The bound on finding the inputs of a write; see kv::find_unloaded_inputs().
-constexpr std::int64_t input_visits_max = 100'000;
-
-constexpr const char* blocked_entry_advice =
-    "start an intact member; if there is none, stop this one, and restore the file that `graftd "
-    "export -salvage` writes";
-
-using integrity::Fault;
-
-DamageFound memory_damage(const std::string& part) {
-  return {Fault::memory, part + " was damaged in memory"};
-}
 
 bool has_disk_space_for(const kv::Request& request, DiskSpace space) {
   const DiskUse use = traits_of(request).disk_use;
@@ -89,8 +78,9 @@ class Replica::Impl {
 
   kv::StateMachine release_store() { return std::move(state_.store()); }
 
-  bool scrub(std::uint64_t bytes);
-  kv::Error damaged_value_error() const;
+  DamageHandler& damage() { return damage_; }
+
+  bool is_on_probation() const { return integrity_.is_on_probation(); }
 
   Condition condition() const { return integrity_.condition(); }
 
@@ -119,7 +109,7 @@ class Replica::Impl {
   // Inputs.
   void on_message(StepContext& ctx, raft::ReceivedMessage& received);
   void on_peer_link_change(StepContext& ctx, const raft::PeerLinkChange& link);
-  void on_snapshot_written(StepContext& ctx, const SnapshotWritten& written);
+  void on_state_replaced(StepContext& ctx);
   void on_values_loaded(StepContext& ctx, const ValuesLoaded& loaded);
   void on_disk_space_change(StepContext& ctx, const DiskSpaceChange& change);
   void recheck_delayed_writes(StepContext& ctx);
@@ -128,15 +118,9 @@ class Replica::Impl {
   void limit_automatic_trace(StepContext& ctx, std::size_t earlier_events);
   void warn_clock_skew(StepContext& ctx, const raft::Message& message);
 
-  // Damage.
-  void on_damage(StepContext& ctx, const DamageFound& damage);
-  void search_damage(StepContext& ctx);
-  void check_integrity(StepContext& ctx);
-  void take_digest(StepContext& ctx);
+  // Leaving and resuming service.
   bool must_refuse(const kv::Request& request) const;
   void stop_serving(StepContext& ctx);
-  // Returns true if the write waits for a load.
-  bool load_inputs(StepContext& ctx, PendingId pending_id, const kv::Txn& txn);
 
   // The route of a request.
   void on_client_request(StepContext& ctx, ClientRequest client_request);
@@ -151,6 +135,8 @@ class Replica::Impl {
   bool must_hold(const kv::Request& request) const;
   void dispatch(StepContext& ctx, PendingId pending_id);
   void dispatch_queued(StepContext& ctx);
+  // Returns true if the write waits for a load.
+  bool load_inputs(StepContext& ctx, PendingId pending_id, const kv::Txn& txn);
   void execute_as_leader(StepContext& ctx, PendingId pending_id);
   void start_watch(StepContext& ctx, PendingId pending_id, const kv::WatchRequest& request);
   void respond_to_watches(StepContext& ctx, std::vector<WatchHub::Result> results);
@@ -169,6 +155,7 @@ class Replica::Impl {
   // Returns the index that a recovering member must apply, or nullopt if it cannot tell yet.
   std::optional<Index> index_to_recover() const;
   void advance_recovery();
+  void advance_snapshots(StepContext& ctx);
   // Returns the oldest revision that reads, watches and snapshot transfers still need in memory.
   Revision oldest_pinned_revision(Instant now);
   void on_leader_view_changed(StepContext& ctx, const LeaderView& previous);
@@ -198,12 +185,22 @@ class Replica::Impl {
   AutoCompactor compactor_{options_, raft_, state_};
   QuotaMonitor quota_{raft_, state_, compactor_, recorder_};
   SnapshotSender snapshot_sender_{options_, raft_, state_, integrity_, recorder_};
+  SnapshotDisk snapshot_disk_;
   SnapshotManager snapshots_;
+  SnapshotReceiver snapshot_receiver_{
+      options_, raft_, state_, integrity_, recorder_, snapshot_disk_, [this](StepContext& ctx) {
+        on_state_replaced(ctx);
+      }};
+  StateRewriter rewriter_{
+      identity_.node, options_, raft_, state_, integrity_, recorder_, snapshot_disk_, snapshots_};
+  ValueFetcher fetcher_{
+      identity_.node, options_, raft_, state_, integrity_, recorder_, snapshot_disk_};
+  ValueSupplier supplier_{raft_, state_};
+  DamageHandler damage_;
   LeaderTracker leader_;
   const Index initial_last_index_ = raft_.log().last_index();
   const Term initial_last_term_ = raft_.log().last_term();
   SlicedEntry sliced_entry_;
-  kv::SharedValueLoad apply_load_;        // Set while the partly applied entry waits for values.
   Index sliced_commit_index_;             // The commit index at the last apply_committed().
   std::optional<Instant> next_slice_;     // When unfinished work continues.
   bool has_caught_up_ = false;            // It has recovered, or is_caught_up() has been true.
@@ -212,16 +209,8 @@ class Replica::Impl {
   bool has_held_requests_ = false;                // A request is queued because of must_hold().
   std::map<NodeId, Incarnation> clock_warnings_;  // The last incarnation logged for each peer.
 
-  std::optional<DamageFound> unreported_damage_;  // Found outside of a step.
-  Instant next_search_ = Instant::max();          // When search_damage() is due.
-  Instant search_allowed_at_;
-  std::string damaged_keys_;
-  std::string read_error_;  // The latest cause of a failed load.
-  bool has_apply_load_failed_ = false;
-  Index blocked_index_;  // The latest entry that has needed a damaged value.
   bool is_serving_ = true;
   std::map<kv::SharedValueLoad, PendingId> input_loads_;
-  std::optional<Index> scrubbed_down_to_;  // Set while the scrub is in the log.
 };
 
 Replica::Impl::Impl(raft::Identity identity,
@@ -240,7 +229,8 @@ Replica::Impl::Impl(raft::Identity identity,
              .entries = std::move(recovered.entries),
              .peer_incarnations = recovered.peer_incarnations,
              .lost_incarnation = recovered.lost_incarnation,
-             .commit = recovered.commit},
+             .commit = recovered.commit,
+             .damaged_incarnation = recovered.damaged_incarnation},
             to_raft_metadata(recovered.snapshot.metadata),
             now,
             recorder_),
@@ -249,9 +239,17 @@ Replica::Impl::Impl(raft::Identity identity,
                  recovered.integrity_record,
                  raft_,
                  recorder_),
-      snapshots_(identity_.node, options_, raft_, state_, integrity_, recorder_, now),
-      leader_(options_, raft_, now.mono),
-      unreported_damage_(std::move(recovered.damage)) {
+      snapshots_(
+          identity_.node, options_, raft_, state_, integrity_, recorder_, snapshot_disk_, now),
+      damage_(options_,
+              raft_,
+              state_,
+              integrity_,
+              recorder_,
+              fetcher_,
+              supplier_,
+              std::move(recovered.damage)),
+      leader_(options_, raft_, now.mono) {
   if (options_.is_trace_automatic && has_users(state_.index().next())) {
     recorder_.set_trace(event::TraceLevel::core);
   }
@@ -273,9 +271,10 @@ void Replica::Impl::step(StepContext& ctx, Input& input) {
           [&](raft::ReceivedMessage& message) { on_message(ctx, message); },
           [&](ClientRequest& request) { on_client_request(ctx, std::move(request)); },
           [&](const raft::Persisted& persisted) { raft_.on_persisted(ctx, persisted); },
-          [&](const SnapshotWritten& written) { on_snapshot_written(ctx, written); },
+          [&](const SnapshotWritten& written) { snapshot_disk_.on_written(ctx, written); },
           [&](const ValuesLoaded& loaded) { on_values_loaded(ctx, loaded); },
-          [&](const DamageFound& damage) { on_damage(ctx, damage); },
+          [&](const DamageFound& damage) { damage_.on_damage(ctx, damage); },
+          [&](const LoadFailed& failed) { damage_.on_load_failed(ctx, failed.load); },
           [&](const ScrubFinished& scrub) { integrity_.on_scrubbed(ctx, scrub.started_at); },
           [&](const DiskSpaceChange& change) { on_disk_space_change(ctx, change); },
           [&](const raft::PeerLinkChange& change) { on_peer_link_change(ctx, change); },
@@ -333,13 +332,14 @@ void Replica::Impl::limit_automatic_trace(StepContext& ctx, std::size_t earlier_
 }
 
 Instant Replica::Impl::deadline() const {
-  // The snapshot check waits for a partly applied entry, so its time may have passed.
-  const Instant snapshot_check =
-      state_.index() < raft_.commit_index() ? Instant::max() : snapshots_.next_deadline();
+  // The snapshot check waits for a partly applied entry or a received snapshot, so its time may
+  // have passed.
+  const bool must_wait =
+      state_.index() < raft_.commit_index() || snapshot_receiver_.replacement_index();
+  const Instant snapshot_check = must_wait ? Instant::max() : snapshots_.next_deadline();
   const Instant due = std::min(raft_.deadline(), next_slice_.value_or(snapshot_check));
   return std::min({due,
-                   integrity_.deadline(),
-                   next_search_,
+                   damage_.deadline(),
                    next_discard_.value_or(due),
                    pending_.next_deadline().value_or(due),
                    read_views_.next_deadline().value_or(due),
@@ -483,19 +483,23 @@ void Replica::Impl::on_message(StepContext& ctx, raft::ReceivedMessage& received
       dispatch(ctx, *rejected);
     }
   } else if (const auto* install = std::get_if<raft::InstallSnapshotRequest>(&message.body)) {
-    snapshots_.on_snapshot_request(
+    snapshot_receiver_.on_snapshot_request(
         ctx, message, *install, std::get<ChunkPayload>(std::move(*payload)));
   } else if (const auto* install_reply = std::get_if<raft::InstallSnapshotReply>(&message.body)) {
     snapshot_sender_.on_snapshot_reply(ctx, message, *install_reply);
   } else if (const auto* check = std::get_if<integrity::Check>(&*payload)) {
     integrity_.on_check(ctx, message, *check);
+  } else if (const auto* wanted = std::get_if<WantedValues>(&*payload)) {
+    supplier_.on_request(ctx, message.from, *wanted);
+  } else if (const auto* supplied = std::get_if<SuppliedValues>(&*payload)) {
+    fetcher_.on_reply(ctx, message.from, *supplied);
   } else if (std::holds_alternative<raft::WriteInProgress>(message.body)) {
     snapshot_sender_.on_write_in_progress(message.from, ctx.now.mono);
   } else if (std::holds_alternative<raft::AppendRequest>(message.body) &&
              leader_.view().leader == message.from) {
     // The sender still leads, so requests that it rejected with `not_leader` get another attempt.
     dispatch_queued(ctx);
-    if (snapshots_.is_writing_chunks()) {
+    if (snapshot_receiver_.is_writing_chunks()) {
       raft_.report_pending_request(ctx, message.from);
     }
   }
@@ -515,37 +519,33 @@ void Replica::Impl::on_peer_link_change(StepContext& ctx, const raft::PeerLinkCh
   snapshot_sender_.on_connected(link.peer);
 }
 
-void Replica::Impl::on_snapshot_written(StepContext& ctx, const SnapshotWritten& written) {
-  snapshots_.on_snapshot_written(ctx, written, [&] {
-    for (const PendingId pending_id : pending_.proposed_up_to(state_.index())) {
-      if (proposer_.abandon(ctx, pending_id)) {
-        dispatch(ctx, pending_id);
-      }
-    }
-  });
-}
-
-// An entry whose values are damaged stays unapplied, because any result could differ from that of
-// the other members.
-void Replica::Impl::on_values_loaded(StepContext& ctx, const ValuesLoaded& loaded) {
-  if (loaded.load == apply_load_) {
-    has_apply_load_failed_ = loaded.has_failed;
-    if (loaded.has_failed) {
-      next_search_ = std::min(next_search_, ctx.now.mono + options_.election_timeout);
-    } else {
-      apply_load_ = nullptr;
+void Replica::Impl::on_state_replaced(StepContext& ctx) {
+  snapshots_.on_stored(state_.store().revisions(), snapshots_.backlog_bytes());
+  damage_.on_state_replaced(ctx);
+  for (const PendingId pending_id : pending_.proposed_up_to(state_.index())) {
+    if (proposer_.abandon(ctx, pending_id)) {
+      dispatch(ctx, pending_id);
     }
   }
-  const kv::Error failure = loaded.has_failed ? damaged_value_error() : kv::Error{};
+}
+
+void Replica::Impl::on_values_loaded(StepContext& ctx, const ValuesLoaded& loaded) {
+  damage_.on_loaded(ctx, loaded);
   if (const auto write = input_loads_.extract(loaded.load);
       write && pending_.contains(write.mapped())) {
     pending_.set_phase(write.mapped(), phase::Queued{});
     pending_.mark_inputs_intact(write.mapped());
     if (loaded.has_failed) {
-      responder_.respond(ctx, write.mapped(), failure);
+      responder_.respond(ctx, write.mapped(), damage_.error_for(loaded.load->values));
     } else {
       dispatch(ctx, write.mapped());
     }
+  }
+  kv::Error failure;
+  if (loaded.has_failed) {
+    // A client may ask for the hash of keys that it may not read.
+    failure =
+        loaded.load->only_verifies ? damage_.error_for({}) : damage_.error_for(loaded.load->values);
   }
   read_views_.on_loaded(ctx, loaded, failure);
   snapshot_sender_.on_loaded(ctx, loaded);
@@ -639,141 +639,7 @@ void Replica::Impl::warn_clock_skew(StepContext& ctx, const raft::Message& messa
                      .code = event::log_codes::clock_ahead});
 }
 
-// ---- Damage ----
-
-// The log is read backward, so that new entries cannot prolong a pass.
-bool Replica::Impl::scrub(std::uint64_t bytes) {
-  const raft::Log& log = raft_.log();
-  if (!scrubbed_down_to_ && !state_.store().scrub(bytes)) {
-    return false;
-  }
-  Index index = std::min(scrubbed_down_to_.value_or(log.last_index()), log.last_index());
-  for (; log.contains(index) && bytes > 0; index = index.prev()) {
-    const Entry& entry = log.at(index);
-    bytes -= std::min<std::uint64_t>(bytes, approximate_bytes(entry));
-    if (!entry.payload.is_intact() ||
-        entry.log_hash !=
-            next_log_hash(log.position_at(index.prev())->log_hash, entry.term, entry.payload)) {
-      unreported_damage_ = memory_damage("log entry " + std::to_string(index.value));
-    }
-  }
-  scrubbed_down_to_ = log.contains(index) ? std::optional(index) : std::nullopt;
-  if (!scrubbed_down_to_ && !state_.sessions().is_intact()) {
-    unreported_damage_ = memory_damage("a session");
-  }
-  return !scrubbed_down_to_;
-}
-
-void Replica::Impl::on_damage(StepContext& ctx, const DamageFound& damage) {
-  if (damage.fault == Fault::values) {
-    if (damaged_keys_.empty() && !damage.description.empty()) {
-      read_error_ = damage.description;
-    }
-    next_search_ = std::max(search_allowed_at_, ctx.now.mono);
-    return;
-  }
-  integrity_.on_fault(ctx, damage.fault, damage.description);
-  if (damage.is_repaired) {
-    return integrity_.on_fault_gone(damage.fault);
-  }
-  if (damage.fault != Fault::log_file) {
-    return;
-  }
-  const raft::Log& log = raft_.log();
-  for (Index index = log.last_index(); log.contains(index); index = index.prev()) {
-    if (!log.at(index).payload.is_intact()) {
-      return on_damage(ctx, memory_damage("log entry " + std::to_string(index.value)));
-    }
-  }
-  raft_.rewrite_log(ctx);
-  integrity_.on_fault_gone(Fault::log_file);  // The events of this step wait for the write.
-}
-
-// It repeats while there is damage, because an operator may delete the keys.
-void Replica::Impl::search_damage(StepContext& ctx) {
-  const kv::StateMachine& store = state_.store();
-  const bool had_damage = !std::exchange(damaged_keys_, store.find_damaged_keys()).empty();
-  search_allowed_at_ =
-      ctx.now.mono +
-      damage_search_pause * static_cast<std::int64_t>(store.size() + store.history().size());
-  if (damaged_keys_.empty()) {
-    next_search_ = Instant::max();
-    integrity_.on_fault_gone(Fault::values);
-    if (!read_error_.empty() && !had_damage && store.memory_damage().empty()) {
-      recorder_.record(ctx,
-                       event::LogLine{"warn",
-                                      "apply",
-                                      "could not read a value that no key needs",
-                                      {{"error", read_error_}}});
-    }
-    read_error_.clear();
-  } else {
-    next_search_ = search_allowed_at_ + options_.election_timeout;
-    integrity_.on_fault(ctx,
-                        Fault::values,
-                        "the disk has a damaged value for " + damaged_keys_ +
-                            (read_error_.empty() ? "" : " (" + read_error_ + ")"));
-  }
-  const bool had_load_failed = has_apply_load_failed_;
-  has_apply_load_failed_ = false;
-  if (had_load_failed && apply_load_ != nullptr) {
-    ctx.out.loads.push_back(apply_load_);  // The disk may have failed only for a moment.
-    integrity_.on_apply_blocked();
-    if (integrity_.may_serve() && !damaged_keys_.empty()) {
-      blocked_index_ = state_.index().next();
-      recorder_.record(ctx,
-                       event::LogLine{"error",
-                                      "apply",
-                                      "cannot apply a log entry that compares a damaged value",
-                                      {{"index", std::to_string(state_.index().next().value)},
-                                       {"hint", blocked_entry_advice}}});
-      if (raft_.is_leader() && !raft_.is_transferring()) {
-        raft_.transfer_leadership(ctx, std::nullopt);
-      }
-    }
-  }
-}
-
-kv::Error Replica::Impl::damaged_value_error() const {
-  if (!integrity_.may_serve()) {
-    return out_of_service_error(integrity_.condition());
-  }
-  if (damaged_keys_.empty()) {
-    return {kv::ErrorCode::unavailable,
-            "this member could not read a value from its disk; try again"};
-  }
-  const std::string advice(blocked_index_ > state_.index() ? blocked_entry_advice
-                                                           : damaged_values_advice);
-  return {kv::ErrorCode::unavailable,
-          "this member has a damaged value for " + damaged_keys_ + "; " + advice};
-}
-
-void Replica::Impl::take_digest(StepContext& ctx) {
-  if (!state_.is_applying() && integrity_.awaits_digest(state_.index())) {
-    integrity_.on_digest(ctx, state_.index(), state_.digest());
-  }
-}
-
-void Replica::Impl::check_integrity(StepContext& ctx) {
-  if (unreported_damage_) {
-    on_damage(ctx, *std::exchange(unreported_damage_, std::nullopt));
-  }
-  if (ctx.now.mono >= next_search_) {
-    search_damage(ctx);
-  }
-  if (const std::string& part = state_.store().memory_damage(); !part.empty()) {
-    on_damage(ctx, memory_damage(part));
-  }
-  take_digest(ctx);
-  integrity_.advance(ctx, state_.store().has_corrupt_alarm());
-  take_digest(ctx);  // The leader may just have started a comparison.
-  const bool was_serving = is_serving_;
-  is_serving_ = integrity_.may_serve();
-  if (was_serving && !is_serving_) {
-    stop_serving(ctx);
-  }
-  ctx.out.must_reload = integrity_.condition() == Condition::reloading;
-}
+// ---- Leaving and resuming service ----
 
 // The membership is part of Raft's state, but its changes are authorized by the users in the store.
 bool Replica::Impl::must_refuse(const kv::Request& request) const {
@@ -796,31 +662,13 @@ void Replica::Impl::stop_serving(StepContext& ctx) {
   }
 }
 
-// An entry that needs a damaged value blocks all later ones until another member repairs this one.
-// Without such a member, the request must fail before it reaches the log.
-bool Replica::Impl::load_inputs(StepContext& ctx, PendingId pending_id, const kv::Txn& txn) {
-  std::vector<kv::Value> values;
-  if (!pending_.at(pending_id).has_intact_inputs && !integrity_.can_be_replaced()) {
-    std::int64_t visits_left = input_visits_max;
-    kv::find_unloaded_inputs(state_.store(), txn, visits_left, values);
-  }
-  if (std::ranges::all_of(values, &kv::Value::load_if_resident)) {
-    return false;
-  }
-  pending_.set_phase(pending_id, phase::Scanning{});
-  ctx.out.loads.push_back(std::make_shared<kv::ValueLoad>(
-      kv::ValueLoad{.values = std::move(values), .only_verifies = true}));
-  input_loads_.emplace(ctx.out.loads.back(), pending_id);
-  return true;
-}
-
 // ---- The route of a request ----
 
 std::optional<kv::Response> Replica::Impl::serve_immediately(const kv::Request& request,
                                                              Instant now) const {
   if (const auto* load = std::get_if<kv::ValuesRequest>(&request)) {
     return integrity_.may_serve() ? kv::Response(kv::ValuesResponse{load->values})
-                                  : damaged_value_error();
+                                  : damage_.error_for({});
   }
   if (const auto* query = std::get_if<kv::StatusRequest>(&request)) {
     kv::StatusResponse response = status(now);
@@ -923,9 +771,9 @@ void Replica::Impl::dispatch(StepContext& ctx, PendingId pending_id) {
   if (must_refuse(request)) {
     return responder_.refuse(ctx, pending_id, integrity_.condition());
   }
-  if (blocked_index_ > state_.index() && traits_of(request).subject != Subject::cluster &&
+  if (damage_.is_blocked() && traits_of(request).subject != Subject::cluster &&
       (!has_recovered_ || traits_of(request).route != Route::local)) {
-    return responder_.respond(ctx, pending_id, damaged_value_error());
+    return responder_.respond(ctx, pending_id, damage_.error_for({}));
   }
   if (must_hold(request)) {
     has_held_requests_ = true;
@@ -956,6 +804,20 @@ void Replica::Impl::dispatch_queued(StepContext& ctx) {
   for (const PendingId pending_id : pending_.in_phase<phase::Queued>()) {
     dispatch(ctx, pending_id);
   }
+}
+
+bool Replica::Impl::load_inputs(StepContext& ctx, PendingId pending_id, const kv::Txn& txn) {
+  if (pending_.at(pending_id).has_intact_inputs) {
+    return false;
+  }
+  const kv::SharedValueLoad load = damage_.inputs_to_verify(txn);
+  if (load == nullptr) {
+    return false;
+  }
+  pending_.set_phase(pending_id, phase::Scanning{});
+  ctx.out.loads.push_back(load);
+  input_loads_.emplace(load, pending_id);
+  return true;
 }
 
 void Replica::Impl::execute_as_leader(StepContext& ctx, PendingId pending_id) {
@@ -1057,7 +919,12 @@ void Replica::Impl::advance(StepContext& ctx, bool is_tick) {
   if (is_tick || raft_.commit_index() != sliced_commit_index_) {
     apply_committed(ctx);
   }
-  check_integrity(ctx);
+  damage_.advance(ctx);
+  const bool was_serving = is_serving_;
+  is_serving_ = integrity_.may_serve();
+  if (was_serving && !is_serving_) {
+    stop_serving(ctx);
+  }
   pending_.on_log_progress(raft_.persisted_index(), raft_.commit_index());
   advance_recovery();
   has_caught_up_ = has_caught_up_ || has_recovered_ || is_caught_up();
@@ -1075,11 +942,7 @@ void Replica::Impl::advance(StepContext& ctx, bool is_tick) {
   next_discard_ = history.has_discard_backlog() || history.bytes() < history_bytes
                       ? std::optional(now + std::chrono::milliseconds(1))
                       : std::nullopt;
-  snapshots_.advance(ctx, snapshot_sender_.log_needed_after(now));
-  if (!state_.is_applying()) {
-    apply_load_.reset();  // A snapshot has replaced the entry.
-  }
-  snapshot_sender_.advance(ctx, !snapshots_.replacement_index());
+  advance_snapshots(ctx);
   if (const std::optional<LeaderView> previous = leader_.update_view(now)) {
     on_leader_view_changed(ctx, *previous);
   }
@@ -1088,7 +951,7 @@ void Replica::Impl::advance(StepContext& ctx, bool is_tick) {
     respond_to_watches(ctx, watches_.on_leader_lost());
   }
   forwarder_.release_responses(
-      ctx, leader_.contact() == LeaderContact::present && !snapshots_.is_receiving());
+      ctx, leader_.contact() == LeaderContact::present && !snapshot_receiver_.is_receiving());
   txn_results_.advance(ctx, options_.apply_slice_work, is_tick);
   membership_.advance(ctx);
   if (has_held_requests_ && has_recovered_ && !awaits_voters()) {
@@ -1109,12 +972,33 @@ void Replica::Impl::advance(StepContext& ctx, bool is_tick) {
   }
 }
 
+// The order gives each component its priority for the disk.
+void Replica::Impl::advance_snapshots(StepContext& ctx) {
+  if (snapshot_receiver_.is_receiving()) {
+    rewriter_.cancel();
+  }
+  snapshot_receiver_.advance(ctx);
+  const bool is_replacing = snapshot_receiver_.replacement_index().has_value();
+  if (!is_replacing && !snapshot_receiver_.is_receiving()) {
+    if (!rewriter_.is_active()) {
+      snapshot_disk_.discard_chunks(ctx);
+    }
+    rewriter_.advance(ctx);
+  }
+  if (!is_replacing) {
+    snapshots_.save_if_due(ctx);
+    fetcher_.save_restored(ctx);
+  }
+  snapshots_.compact_log(ctx, snapshot_sender_.log_needed_after(ctx.now.mono));
+  snapshot_sender_.advance(ctx, !is_replacing);
+}
+
 Index Replica::Impl::last_applicable() const {
+  if (!damage_.may_apply()) {
+    return state_.index();
+  }
   const Index commit = raft_.commit_index();
-  return apply_load_ != nullptr || !integrity_.may_apply() || unreported_damage_ ||
-                 !state_.store().memory_damage().empty()
-             ? state_.index()
-             : std::min(commit, snapshots_.replacement_index().value_or(commit));
+  return std::min(commit, snapshot_receiver_.replacement_index().value_or(commit));
 }
 
 void Replica::Impl::apply_committed(StepContext& ctx) {
@@ -1135,17 +1019,13 @@ void Replica::Impl::apply_committed(StepContext& ctx) {
                        .state_hash = {}};
     while (has_work() && event.log_hashes.size() < entries_per_apply_event_max) {
       const Entry& entry = raft_.log().at(state_.index().next());
-      if (!state_.is_applying() && !entry.payload.is_intact()) {
-        unreported_damage_ = memory_damage("log entry " + std::to_string(entry.index.value));
-        break;
-      }
-      if (!apply_entry(ctx, entry, budget)) {
+      if (!damage_.verify(entry) || !apply_entry(ctx, entry, budget)) {
         break;
       }
       if (!state_.store().memory_damage().empty()) {
         return;  // The result is discarded, and the entry is applied again after the reload.
       }
-      take_digest(ctx);
+      damage_.take_digest(ctx);
       event.log_hashes.push_back(entry.log_hash);
       if (recorder_.is_full_trace()) {
         event.revisions.push_back(state_.store().revisions().current);
@@ -1158,8 +1038,7 @@ void Replica::Impl::apply_committed(StepContext& ctx) {
     }
   }
   if (budget.awaited_load() != nullptr) {
-    apply_load_ = ctx.out.loads.emplace_back(budget.awaited_load());
-    apply_load_->is_urgent = true;
+    damage_.load_for_entry(ctx, budget.awaited_load());
     if (!integrity_.can_be_replaced()) {
       snapshots_.save_soon(state_.index().next());
     }
@@ -1228,7 +1107,7 @@ Revision Replica::Impl::oldest_pinned_revision(Instant now) {
   const bool has_room = compactor_.has_room_for_pins();
   const Revision required =
       std::min({snapshot_sender_.oldest_pinned(now),
-                snapshots_.oldest_pinned(),
+                rewriter_.oldest_pinned(),
                 watches_.oldest_needed_by_feeds(has_room),
                 txn_results_.oldest_pinned(),
                 responder_.pins().oldest_pinned(state_.store().history(), has_room, now)});
@@ -1346,9 +1225,13 @@ const kv::AuthRecord& Replica::auth() const { return impl_->store().auth(); }
 
 bool Replica::has_recovered() const { return impl_->has_recovered(); }
 
-bool Replica::scrub(std::uint64_t bytes) { return impl_->scrub(bytes); }
+bool Replica::scrub(std::uint64_t bytes) { return impl_->damage().scrub(bytes); }
 
-kv::Error Replica::damaged_value_error() const { return impl_->damaged_value_error(); }
+kv::Error Replica::damaged_value_error(std::span<const kv::Value> values) const {
+  return impl_->damage().error_for(values);
+}
+
+bool Replica::is_on_probation() const { return impl_->is_on_probation(); }
 
 Condition Replica::condition() const { return impl_->condition(); }
 

@@ -4,6 +4,7 @@
 #include "core/replica/base/options.hpp"
 
 #include <memory>
+#include <span>
 #include <vector>
 
 // The replica: one member of the replicated key-value store, without its I/O.
@@ -32,9 +33,13 @@
 //   MembershipController  joins, removals, promotions and leadership transfers
 //   AutoCompactor         compacts the MVCC history by age or by revisions, and frees it
 //   QuotaMonitor          logs quota events, and rejects a joining server that is too small
-//   SnapshotManager       saves the state, compacts the log and installs received snapshots
+//   SnapshotManager       saves the state and compacts the log
+//   SnapshotReceiver      installs the snapshots that a leader sends
 //   SnapshotSender        streams the state to followers that lag behind the log
 //   integrity::Monitor    compares the state with the others, and decides on repairs
+//   DamageHandler         finds damage, and keeps it from entries and requests
+//   ValueFetcher          fetches damaged values from other members, whose ValueSupplier responds
+//   StateRewriter         writes a damaged state.db again from memory
 //   LeaderTracker         detects leader changes and the loss of the leader
 //   Responder             completes a request, locally or toward the follower that forwarded it
 //   RequestTracer         records the events that describe requests
@@ -125,8 +130,11 @@ class Replica {
   // Verifies about the next `bytes` of the state and the log in memory, and returns true at the end
   // of a pass. The next step acts on any damage.
   bool scrub(std::uint64_t bytes);
-  // Returns the error for a request that needs a value which this member cannot load.
-  kv::Error damaged_value_error() const;
+  // Returns the error for a request that needs `values`, some of which this member cannot load. It
+  // names their keys and no others.
+  kv::Error damaged_value_error(std::span<const kv::Value> values) const;
+  // Returns true while one scrub should follow another, because this member has had damage.
+  bool is_on_probation() const;
   // Returns whether this member's state can be trusted.
   Condition condition() const;
   // Moves the key-value store out of the replica, which may only be destroyed afterward.

@@ -105,14 +105,25 @@ Loop::Loop(Replica& replica, Callbacks callbacks)
 }
 
 void Loop::step(Input&& input) {
-  if (const auto* loaded = std::get_if<ValuesLoaded>(&input)) {
-    if (loaded->has_failed) {
-      step(DamageFound{integrity::Fault::values, ""});
-    }
-    if (loading_responses_.contains(loaded->load)) {
-      return respond_with(*loaded);
-    }
+  const auto* loaded = std::get_if<ValuesLoaded>(&input);
+  if (loaded == nullptr) {
+    step_replica(std::move(input));
+  } else if (loaded->has_failed) {
+    step_replica(LoadFailed{loaded->load});
+  } else {
+    finish_load(*loaded);
   }
+}
+
+void Loop::finish_load(const ValuesLoaded& loaded) {
+  if (loading_responses_.contains(loaded.load)) {
+    respond_with(loaded);
+  } else {
+    step_replica(loaded);
+  }
+}
+
+void Loop::step_replica(Input&& input) {
   const LeaderContact contact = replica_.leader_contact();
   replica_.step(callbacks_.now(), std::move(input), next_);
   limit_events();
@@ -154,6 +165,9 @@ void Loop::flush() {
   });
   for (kv::SharedValueLoad& load : std::exchange(next_.loads, {})) {
     start_load(std::move(load));
+  }
+  for (kv::SharedValueLoad& load : std::exchange(next_.abandoned_loads, {})) {
+    finish_load({.load = std::move(load), .has_failed = true});
   }
   if (next_.backup != nullptr) {
     callbacks_.write_backup(std::exchange(next_.backup, nullptr));
@@ -201,9 +215,9 @@ void Loop::respond_with(const ValuesLoaded& loaded) {
     });
   } else if (response.is_write) {
     response.body = kv::UnknownOutcome{"the transaction was applied, but " +
-                                       replica_.damaged_value_error().message};
+                                       replica_.damaged_value_error(loaded.load->values).message};
   } else {
-    response.body = replica_.damaged_value_error();
+    response.body = replica_.damaged_value_error(loaded.load->values);
   }
   callbacks_.respond(std::move(response));
 }

@@ -48,8 +48,8 @@ struct Callbacks {
 // until the log write of their batch is durable.
 //
 // The Loop also loads the values that the replica or a response needs: at once if the kernel has
-// cached them, and otherwise through Callbacks::load_values. Only that response waits for the disk,
-// if necessary beyond the deadline of its request.
+// cached them, and otherwise through Callbacks::load_values. Only that response waits for the disk
+// or for the repair of a value, if necessary beyond the deadline of its request.
 //
 // Only one log write is in flight at a time. The effects of further inputs accumulate in the next
 // batch meanwhile, which yields group commit and pipelining. Not thread-safe.
@@ -80,6 +80,8 @@ class Loop {
   bool is_writing() const { return writing_; }
 
  private:
+  void step_replica(Input&& input);
+  void finish_load(const ValuesLoaded& loaded);
   void limit_events();
   void start_load(kv::SharedValueLoad load);
   void respond(ClientResponse&& response);

@@ -47,7 +47,8 @@ class SnapshotHandler final : public StreamHandler<pb::SnapshotRequest, pb::Snap
 
   void on_chunk(std::optional<http::Chunk> chunk) {
     if (!chunk) {
-      return finish({grpc::StatusCode::unavailable,
+      // etcdctl would retry `unavailable` without end, and never show the cause.
+      return finish({grpc::StatusCode::internal,
                      "graftd: the snapshot could not be read completely: " + backup_->failure()});
     }
     pb::SnapshotResponse response;

@@ -239,6 +239,8 @@ std::size_t approximate_message_bytes(const raft::Message& message) {
                         [](const raft::InstallSnapshotRequest& body) { return body.data.size(); },
                         [](const raft::ForwardRequest& body) { return body.data.size(); },
                         [](const raft::ForwardReply& body) { return body.data.size(); },
+                        [](const raft::ValueRequest& body) { return body.data.size(); },
+                        [](const raft::ValueReply& body) { return body.data.size(); },
                         [](const auto&) { return std::size_t{0}; },
                     },
                     message.body);

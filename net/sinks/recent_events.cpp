@@ -1,6 +1,7 @@
 #include "net/sinks/recent_events.hpp"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 namespace graftd::sinks {
@@ -8,6 +9,34 @@ namespace graftd::sinks {
 namespace {
 
 constexpr std::size_t election_events_max = 64;
+
+// Observers pull these events, so list only what names no key and no client.
+bool may_be_pulled(const event::Descriptor& descriptor) {
+  constexpr std::array types = {"node.start",
+                                "node.stop",
+                                "node.stat",
+                                "node.stall",
+                                "trace.gap",
+                                "timer.fire",
+                                "term.change",
+                                "role.change",
+                                "leader.seen",
+                                "vote",
+                                "quorum.check",
+                                "transfer",
+                                "peer.conn",
+                                "log.truncate",
+                                "snap.install",
+                                "config.change",
+                                "fault.begin",
+                                "fault.end"};
+  constexpr std::array log_modules = {"integrity", "quota", "raft", "snap", "trace"};
+  if (descriptor.type == "log") {
+    return std::ranges::count(log_modules, descriptor.module) > 0;
+  }
+  return descriptor.trace_level <= event::TraceLevel::summary &&
+         std::ranges::count(types, descriptor.type) > 0;
+}
 
 bool is_about_election(const event::Body& body) {
   return std::holds_alternative<event::TimerFire>(body) ||
@@ -18,10 +47,7 @@ bool is_about_election(const event::Body& body) {
 }  // namespace
 
 void RecentEvents::add(const event::Event& event, std::string_view line, bool is_open) {
-  // The line about a slow entry names a client, which only administrators may see.
-  const auto* log = std::get_if<event::LogLine>(&event.body);
-  if (event::describe(event.body).trace_level > event::TraceLevel::summary ||
-      (log != nullptr && log->module == "apply")) {
+  if (!may_be_pulled(event::describe(event.body))) {
     return;
   }
   std::string text = std::string(line.substr(0, line.rfind('}'))) + ",\"excerpt\":true}\n";

@@ -26,8 +26,8 @@ class RecentEvents {
     std::uint64_t position = 0;  // Pass it to the next read().
   };
 
-  // Keeps `line`, the newline-terminated JSON of `event`, unless the event belongs to a higher
-  // trace level. Adds "excerpt":true to it, because the sequence numbers have gaps. `is_open` is
+  // Keeps `line`, the newline-terminated JSON of `event`, if observers may see that kind of
+  // event. Adds "excerpt":true to it, because the sequence numbers have gaps. `is_open` is
   // true if the node requires no credentials, so that a `node.stat` names clients and prefixes.
   void add(const event::Event& event, std::string_view line, bool is_open);
 

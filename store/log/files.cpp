@@ -14,7 +14,6 @@
 #include <algorithm>
 #include <charconv>
 #include <exception>
-#include <filesystem>
 #include <limits>
 #include <string>
 #include <string_view>
@@ -31,19 +30,14 @@ constexpr std::size_t wal_bytes_max = std::size_t{1} << 30;
 [[noreturn]] void throw_corruption(const DataDirectory& directory,
                                    const std::string& name,
                                    const std::string& problem) {
-  throw StoreError(fmt::format("{} {}{}", directory.path_of(name), problem, damage_advice));
+  throw DamagedFileError(fmt::format("{} {}{}", directory.path_of(name), problem, damage_advice));
 }
 
-std::optional<IdentityFile> read_identity_file(const DataDirectory& directory) {
-  const auto bytes = directory.read("identity", identity_file_bytes_max);
-  if (!bytes) {
-    return std::nullopt;
-  }
-  auto identity_file = decode_identity_file(*bytes);
-  if (!identity_file) {
-    throw_corruption(directory, "identity", "is damaged: it does not match its checksum");
-  }
-  return identity_file;
+// Files that were mixed up or edited are an operator's mistake, which no repair should hide.
+[[noreturn]] void throw_foreign(const DataDirectory& directory,
+                                const std::string& name,
+                                const std::string& problem) {
+  throw StoreError(directory.path_of(name) + " " + problem + damage_advice);
 }
 
 void check_node_id(const DataDirectory& directory, const NodeId& stored, const NodeId& expected) {
@@ -70,9 +64,9 @@ void check_main_file(const DataDirectory& directory, const std::string& name) {
     throw_corruption(directory, name, "is damaged: invalid database header");
   }
   if (directory.contains(name + "-journal")) {
-    throw_corruption(directory,
-                     name + "-journal",
-                     "was not created by graftd: another program wrote to " + name);
+    throw_foreign(directory,
+                  name + "-journal",
+                  "was not created by graftd: another program wrote to " + name);
   }
 }
 
@@ -91,7 +85,18 @@ void read_segment(const DataDirectory& directory,
                   std::uint64_t number,
                   const std::function<void()>& read) {
   const std::string name = segment_file(number);
-  with_read_errors_translated(directory, name, read, [&](const std::string& problem) {
+  const auto read_device = [&] {
+    try {
+      read();
+    } catch (const SqliteError& error) {
+      if (error.is_unreadable()) {
+        throw UnreadableFileError(fmt::format(
+            "cannot read {}: {}{}", directory.path_of(name), error.what(), damage_advice));
+      }
+      throw;
+    }
+  };
+  with_read_errors_translated(directory, name, read_device, [&](const std::string& problem) {
     throw_corruption(directory, name, problem);
   });
 }
@@ -124,6 +129,53 @@ std::unique_ptr<Segment> open_stored_segment(const DataDirectory& directory,
     bytes += directory.file_size(name) + directory.file_size(name + "-wal");
   }
   throw StoreTooLargeError(bytes);
+}
+
+Digest digest_of_vote(const raft::HardState& state) {
+  return digest_of(state.vote.value_or(NodeId{}).text, {state.term.value});
+}
+
+// Writes are counted, so a later truncation or snapshot never looks like a loss. Without its
+// earlier incarnations, the directory looks rolled back to the peers too.
+void read_synced_file(const DataDirectory& directory, VerifiedLog& log) {
+  const std::string bytes = directory.read(synced_file, identity_file_bytes_max).value_or("");
+  ByteReader in(bytes);
+  const std::uint64_t writes = in.varint();
+  const Position end = read_position(in);
+  const Digest vote{in.fixed64()};
+  const Index commit{in.varint()};
+  const Digest checksum =
+      digest_of(bytes.substr(0, bytes.size() - in.remaining()), {log.identity.storage_id.value});
+  const HardStateRow& row = log.current->row;
+  if (in.fixed64() != checksum.value) {
+    return;
+  }
+  if (writes <= row.writes) {
+    log.recovered.commit = std::min(commit, row.end.index);
+  } else if (end != row.end || vote != digest_of_vote(row.hard_state)) {
+    log.loss = fmt::format("{} is damaged: it had fsynced {}, but ends with entry {}",
+                           directory.path_of(segment_file(row.segment) + "-wal"),
+                           end != row.end
+                               ? fmt::format("entry {} of term {}", end.index.value, end.term.value)
+                               : "a later term or vote",
+                           row.end.index.value);
+    log.incarnations.lost = std::max(log.incarnations.lost, log.identity.incarnation);
+    log.identity.incarnations.clear();
+  }
+}
+
+}  // namespace
+
+std::optional<IdentityFile> read_identity_file(const DataDirectory& directory) {
+  const auto bytes = directory.read("identity", identity_file_bytes_max);
+  if (!bytes) {
+    return std::nullopt;
+  }
+  auto identity_file = decode_identity_file(*bytes);
+  if (!identity_file) {
+    throw_corruption(directory, "identity", "is damaged: it does not match its checksum");
+  }
+  return identity_file;
 }
 
 // A crash may have left the other file in any state, so its problems count only if it is needed.
@@ -195,7 +247,7 @@ void check_against_identity_file(const DataDirectory& directory,
       !expected.cluster.text.empty() && stored.cluster != expected.cluster;
   if (stored.storage_id != expected.storage_id || stored.node != expected.node ||
       is_other_cluster) {
-    throw_corruption(directory, name, "comes from another data directory");
+    throw_foreign(directory, name, "comes from another data directory");
   }
   if (stored.incarnation < expected.incarnation) {
     throw_corruption(directory,
@@ -224,41 +276,6 @@ void check_against_identity_file(const DataDirectory& directory,
   }
 }
 
-Digest digest_of_vote(const raft::HardState& state) {
-  return digest_of(state.vote.value_or(NodeId{}).text, {state.term.value});
-}
-
-// Writes are counted, so a later truncation or snapshot never looks like a loss. Without its
-// earlier incarnations, the directory looks rolled back to the peers too.
-void read_synced_file(const DataDirectory& directory, VerifiedLog& log) {
-  const std::string bytes = directory.read(synced_file, identity_file_bytes_max).value_or("");
-  ByteReader in(bytes);
-  const std::uint64_t writes = in.varint();
-  const Position end = read_position(in);
-  const Digest vote{in.fixed64()};
-  const Index commit{in.varint()};
-  const Digest checksum =
-      digest_of(bytes.substr(0, bytes.size() - in.remaining()), {log.identity.storage_id.value});
-  const HardStateRow& row = log.current->row;
-  if (in.fixed64() != checksum.value) {
-    return;
-  }
-  if (writes <= row.writes) {
-    log.recovered.commit = std::min(commit, row.end.index);
-  } else if (end != row.end || vote != digest_of_vote(row.hard_state)) {
-    log.loss = fmt::format("{} is damaged: it had fsynced {}, but ends with entry {}",
-                           directory.path_of(segment_file(row.segment) + "-wal"),
-                           end != row.end
-                               ? fmt::format("entry {} of term {}", end.index.value, end.term.value)
-                               : "a later term or vote",
-                           row.end.index.value);
-    log.incarnations.lost = log.identity.incarnation;
-    log.identity.incarnations.clear();
-  }
-}
-
-}  // namespace
-
 std::string encode_synced_file(StorageId owner, const HardStateRow& row, Index commit) {
   std::string bytes;
   ByteWriter out(bytes);
@@ -272,11 +289,13 @@ std::string encode_synced_file(StorageId owner, const HardStateRow& row, Index c
 }
 
 const char* repair_small_file(DataDirectory& directory, VerifiedLog& log) {
-  if (!decode_identity_file(directory.read("identity", identity_file_bytes_max).value_or(""))) {
+  if (!reread_from_device(directory, "identity") ||
+      !decode_identity_file(directory.read("identity", identity_file_bytes_max).value_or(""))) {
     write_identity_file(directory, log, false);
     return "identity";
   }
-  if (!has_incarnations_file(directory, log.identity, log.incarnations)) {
+  if (!reread_from_device(directory, "incarnations") ||
+      !has_incarnations_file(directory, log.identity, log.incarnations)) {
     write_incarnations_file(directory, log.identity, log.incarnations);
     return "incarnations";
   }
@@ -328,6 +347,7 @@ std::unique_ptr<VerifiedLog> open_and_verify_log(DataDirectory& directory,
   read_synced_file(directory, *log);
   log->recovered.peer_incarnations = log->incarnations.peers;
   log->recovered.lost_incarnation = log->incarnations.lost;
+  log->recovered.damaged_incarnation = log->incarnations.damaged;
   log->recovered.integrity_record = log->incarnations.integrity_record;
   return log;
 }
@@ -356,7 +376,8 @@ void begin_incarnation(DataDirectory& directory, VerifiedLog& log, Incarnation m
       write_identity_file(directory, log, true);
       segment.database.checkpoint_and_truncate_wal();
     }
-    identity.incarnation = std::max(identity.incarnation, min_previous).next();
+    identity.incarnation =
+        std::max({identity.incarnation, min_previous, log.incarnations.lost}).next();
     identity.incarnations.insert(identity.incarnations.begin(), identity.incarnation);
     identity.incarnations.resize(
         std::min(identity.incarnations.size(), raft::incarnation_history_max));
@@ -380,9 +401,23 @@ bool can_checkpoint(const DataDirectory& directory, Segment& segment) {
       static_cast<std::uint64_t>(segment.database.query_integer("PRAGMA page_count"));
   const std::uint64_t bytes = pages * page_bytes(Journal::wal);
   const std::uint64_t growth = bytes - std::min<std::uint64_t>(bytes, directory.file_size(name));
-  std::error_code ignored;  // The space is then reported as unlimited.
-  return growth == 0 || std::filesystem::space(directory.real_path_of(name), ignored).available >=
-                            growth + spare_bytes;
+  return growth == 0 || directory.free_bytes() >= growth + spare_bytes;
+}
+
+// The `identity` file changes first, so that no later start reads the damaged segment.
+void install_rewritten_log(DataDirectory& directory, IdentityFile identity_file) {
+  for (const std::uint64_t segment : {identity_file.segment, identity_file.segment + 1}) {
+    const std::string name = segment_file(segment);
+    if (!directory.contains(name + rewritten_suffix)) {
+      continue;
+    }
+    identity_file.segment = segment;
+    identity_file.clean_shutdown = true;  // The new segment has no WAL yet.
+    identity_file.rows_digest.reset();
+    directory.replace("identity", encode_identity_file(identity_file));
+    directory.remove(name + "-wal");
+    directory.rename(name + rewritten_suffix, name);
+  }
 }
 
 // An empty raft.db still marks the directory as a node's.

@@ -58,6 +58,8 @@ struct Segment {
   Segment(const Segment&) = delete;
   Segment& operator=(const Segment&) = delete;
 
+  // The database's file, once a scrub has opened it. Closing it releases SQLite's lock.
+  std::shared_ptr<File> file;
   Database database;
   PreparedStatements statements{database};
   HardStateRow row = read_hard_state(statements.read_hard_state);
@@ -82,6 +84,23 @@ struct VerifiedLog {
 // Opens the file of the segment with that number, and verifies its format and its hard state.
 // Changes no file. Throws StoreError.
 std::unique_ptr<Segment> open_segment(const DataDirectory& directory, std::uint64_t number);
+
+// The steps of open_and_verify_log(). They change no file, and throw DamagedFileError or another
+// StoreError. read_log() leaves the entries before a defect in `log`.
+std::optional<IdentityFile> read_identity_file(const DataDirectory& directory);
+void read_log(const DataDirectory& directory,
+              const IdentityFile& identity_file,
+              VerifiedLog& log,
+              std::uint64_t memory_left);
+void check_against_identity_file(const DataDirectory& directory,
+                                 VerifiedLog& log,
+                                 const IdentityFile& identity_file);
+
+// A segment that has the whole log, written again from memory, waits under a name with this suffix.
+constexpr const char* rewritten_suffix = ".rewritten";
+// Makes such a segment the current one, if there is one. The file that it replaces must be closed.
+// After a crash, call it again. Throws StoreError.
+void install_rewritten_log(DataDirectory& directory, IdentityFile identity_file);
 
 // Returns the ID of the node that owns `directory`, according to its `identity` file. Throws
 // StoreError if that file is missing or corrupt.

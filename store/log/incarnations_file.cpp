@@ -2,6 +2,7 @@
 
 #include "core/bytes.hpp"
 #include "core/entry.hpp"
+#include "store/small_file.hpp"
 
 #include <optional>
 #include <string>
@@ -13,6 +14,7 @@ namespace {
 
 constexpr const char* incarnations_file_name = "incarnations";
 constexpr std::string_view incarnations_file_header = "graftd starts, format 1\n";
+constexpr std::size_t checksum_bytes = 8;
 constexpr std::size_t incarnations_file_bytes_max = std::size_t{1} << 20;
 
 void write_incarnation(ByteWriter& out,
@@ -38,24 +40,22 @@ std::string encode_incarnations(const raft::Identity& identity, const Incarnatio
     out.varint(file.lost.value);
     out.text(file.integrity_record);
   }
+  if (file.damaged != Incarnation{}) {
+    out.varint(file.damaged.value);
+  }
   out.fixed64(digest_of(bytes).value);
   return bytes;
 }
 
 // Appends this node's incarnations to `identity` and returns the rest. Returns nullopt if
-// the file is malformed or does not match its checksum.
+// the file is malformed.
 std::optional<IncarnationsFile> decode_incarnations(std::string_view bytes,
                                                     raft::Identity& identity) {
-  constexpr std::size_t checksum_bytes = 8;
   if (!bytes.starts_with(incarnations_file_header) ||
       bytes.size() < incarnations_file_header.size() + checksum_bytes) {
     return std::nullopt;
   }
   const std::string_view body = bytes.substr(0, bytes.size() - checksum_bytes);
-  ByteReader checksum_reader(bytes.substr(body.size()));
-  if (checksum_reader.fixed64() != digest_of(body).value) {
-    return std::nullopt;
-  }
   ByteReader in(body.substr(incarnations_file_header.size()));
   IncarnationsFile file;
   for (std::uint64_t remaining = in.list_size(11); remaining > 0; --remaining) {
@@ -71,6 +71,9 @@ std::optional<IncarnationsFile> decode_incarnations(std::string_view bytes,
     file.lost = {in.varint()};
     file.integrity_record = in.text();
   }
+  if (in.remaining() > 0) {
+    file.damaged = {in.varint()};
+  }
   return in.finished() ? std::optional(std::move(file)) : std::nullopt;
 }
 
@@ -81,12 +84,16 @@ IncarnationsFile read_incarnations_file(const DataDirectory& directory, raft::Id
   if (!bytes) {
     return {};
   }
+  if (!ends_with_checksum(*bytes)) {
+    throw DamagedFileError(
+        directory.path_of(incarnations_file_name) +
+        " is damaged: it does not match its checksum. Restore an intact copy of the "
+        "whole directory as it was when the node last stopped; or delete this file, "
+        "if you are sure that the directory was not restored from an older copy");
+  }
   auto file = decode_incarnations(*bytes, identity);
   if (!file) {
-    throw StoreError(directory.path_of(incarnations_file_name) +
-                     " is damaged: it does not match its checksum. Restore an intact copy of the "
-                     "whole directory as it was when the node last stopped; or delete this file, "
-                     "if you are sure that the directory was not restored from an older copy");
+    throw_unknown_format(directory, incarnations_file_name);
   }
   return std::move(*file);
 }

@@ -15,6 +15,7 @@ struct IncarnationsFile {
   raft::PeerIncarnations peers{};
   Incarnation lost{};
   std::string integrity_record{};
+  Incarnation damaged{};
 };
 
 // Reads the `incarnations` file; an incarnation is the number that identifies one start of a node.

@@ -9,6 +9,7 @@
 #include "store/log/files.hpp"
 #include "store/log/incarnations_file.hpp"
 #include "store/log/recovery.hpp"
+#include "store/log/repair.hpp"
 #include "store/log/tables.hpp"
 #include "store/log/wal_check.hpp"
 
@@ -37,6 +38,16 @@ constexpr std::uint64_t scarce_segment_bytes = 256 << 10;
 // The log is quiet if it has fewer writes than this while a segment is scrubbed.
 constexpr std::uint64_t quiet_writes_max = 100;
 
+// A new segment exists twice until its WAL is checkpointed, and its pages may be half empty.
+std::uint64_t room_for_segment(std::span<const Entry> entries) {
+  std::uint64_t bytes = scarce_segment_bytes;
+  for (const Entry& entry : entries) {
+    const std::uint64_t size = approximate_bytes(entry);
+    bytes += size + std::min<std::uint64_t>(size, wal_page_bytes);
+  }
+  return 2 * bytes;
+}
+
 // Runs `write`, and returns false if it fails because the disk is full.
 bool try_with_space(const std::function<void()>& write) {
   try {
@@ -50,6 +61,18 @@ bool try_with_space(const std::function<void()>& write) {
     }
     return false;
   }
+}
+
+// Makes the next reads of the segment's database go to the device.
+void release_page_cache(const DataDirectory& directory, Segment& segment) {
+  const std::string name = segment_file(segment.row.segment);
+  if (!directory.contains(name)) {
+    throw CorruptionError("it was deleted");
+  }
+  if (segment.file == nullptr) {
+    segment.file = directory.open_for_reading(name);
+  }
+  segment.file->release_cache();
 }
 
 }  // namespace
@@ -274,20 +297,29 @@ void LogStore::Impl::checkpoint() {
   }
 }
 
-// This overwrites the previous segment. A crash can therefore leave a log that is refused at the
-// next start, but so would the damage.
+// No old file changes until the new one is durable. From then on there is no way back, because the
+// next start would install it.
 void LogStore::Impl::replace_files(const raft::LogWrite& write) {
+  if (directory.free_bytes() < room_for_segment(write.entries)) {
+    throw NoSpaceError("no room for a copy of the log");
+  }
   const HardStateRow next_row{
       write.hard_state.value_or(row().hard_state),
       write.entries.empty() ? *write.reset : position_of(write.entries.back()),
       row().segment + 1,
       row().writes + 1};
-  log->previous.reset();
-  create_database(directory, segment_file(next_row.segment), Journal::wal, [&](Database& empty) {
+  const std::string name = segment_file(next_row.segment) + rewritten_suffix;
+  create_database(directory, name, Journal::wal, [&](Database& empty) {
     create_tables(empty, log->identity, next_row, *write.reset, write.entries);
   });
+  log->previous.reset();
   base = *write.reset;
-  switch_to(open_segment(directory, next_row.segment), base.index.next());
+  try {
+    install_rewritten_log(directory, {log->identity, next_row.segment, next_row.writes});
+    switch_to(open_segment(directory, next_row.segment), base.index.next());
+  } catch (const NoSpaceError& error) {
+    abort_on_failed_write(directory.path_of(name), error);
+  }
   log->previous.reset();
   release_space();
 
@@ -296,6 +328,9 @@ void LogStore::Impl::replace_files(const raft::LogWrite& write) {
 
 // Both the frames and the entries are read backward, so that writes cannot prolong a pass.
 bool LogStore::Impl::scrub_segment(Segment& segment, std::uint64_t bytes) {
+  if (scrubbed->frames_left == SIZE_MAX) {
+    release_page_cache(directory, segment);
+  }
   std::size_t& frames = scrubbed->frames_left;
   frames = std::min(frames, static_cast<std::size_t>(segment.database.wal_pages()));
   if (frames > 0) {
@@ -437,7 +472,16 @@ bool LogStore::exists(const DataDirectory& directory) {
          directory.contains("identity");
 }
 
-NodeId LogStore::stored_node_id(const DataDirectory& directory) { return read_node_id(directory); }
+NodeId LogStore::stored_node_id(const DataDirectory& directory) {
+  try {
+    return read_node_id(directory);
+  } catch (const StoreError&) {
+    if (const std::optional<Remains> remains = read_remains(directory)) {
+      return remains->owner.identity.node;
+    }
+    throw;
+  }
+}
 
 LogStore LogStore::create(DataDirectory& directory,
                           raft::Identity identity,
@@ -457,6 +501,10 @@ LogStore LogStore::open(DataDirectory& directory,
                         const NodeId& expected_node,
                         Incarnation min_previous,
                         std::uint64_t memory_max) {
+  directory.check_format();
+  if (const std::optional<IdentityFile> identity_file = read_identity_file(directory)) {
+    install_rewritten_log(directory, *identity_file);
+  }
   std::unique_ptr<VerifiedLog> log = open_and_verify_log(directory, expected_node, memory_max);
   begin_incarnation(directory, *log, min_previous);
   return LogStore(std::make_unique<Impl>(directory, std::move(log)));
@@ -594,8 +642,8 @@ LogStore::ScrubResult LogStore::scrub(std::uint64_t bytes) {
     if (progress->segment <= progress->last_segment || impl_->is_identity_file_stale) {
       return {};
     }
-    progress.reset();
     const char* name = repair_small_file(impl_->directory, *impl_->log);
+    progress.reset();
     return {true, name != nullptr ? impl_->directory.path_of(name) + " is damaged" : "", true};
   } catch (const StoreError&) {
     return {};  // A lack of descriptors, for example, is no damage.

@@ -26,6 +26,7 @@
 //   recovery.hpp            reading and verifying the rows at startup
 //   wal_check.hpp           distinguishing a corrupt WAL from one that a crash left torn
 //   files.hpp               the `identity` file and the checks across files
+//   repair.hpp              replacing files that are found damaged at startup
 //   incarnations_file.hpp   the `incarnations` file, which reveals rolled-back disks
 //
 // Invariants, all verified at startup:
@@ -61,8 +62,8 @@ class LogStore {
   // missing: that is, if raft.db, its WAL or the `identity` file exists.
   static bool exists(const DataDirectory& directory);
 
-  // Returns the ID of the node that owns `directory`, without opening the log. Throws StoreError if
-  // the `identity` file is missing or corrupt.
+  // Returns the ID of the node that owns `directory`, without starting the log. Throws StoreError
+  // if no intact file has it.
   static NodeId stored_node_id(const DataDirectory& directory);
 
   // Initializes `directory` for a node's first start, with the hard state and entries of `initial`,

@@ -88,7 +88,8 @@ void write_block(Statement& statement,
     if (version.location) {
       location = *version.location;
     } else {
-      location = files.append(id, value, *next_loaded);
+      location =
+          next_loaded->is_loaded() ? files.append(id, value, *next_loaded) : files.refer(id, value);
       ++next_loaded;
     }
     out.varint(in_file_flag + value.size());
@@ -187,6 +188,24 @@ std::vector<StoredVersion> read_versions(PreparedStatements& statements, BlockId
     throw_block_error({.number = id.number}, "has disappeared");
   }
   return decode_versions(*block);
+}
+
+void move_values(PreparedStatements& statements,
+                 ValueFiles& files,
+                 std::uint64_t generation,
+                 const ValueFiles::Move& move) {
+  Transaction transaction(statements.database);
+  for (const auto& [block, locations] : move) {
+    std::vector<StoredVersion> versions = read_versions(statements, {generation, block});
+    for (StoredVersion& version : versions) {
+      if (version.location && locations.contains(*version.location)) {
+        version.versioned.value = files.release(block, *version.location);
+        version.location.reset();
+      }
+    }
+    write_block(statements.update_block, files, {generation, block}, versions);
+  }
+  files.commit(transaction);
 }
 
 void BlockUsage::add(const kv::KeyVersion& version) {

@@ -42,13 +42,20 @@ struct StoredVersion : kv::KeyVersion {
 
 // Executes `statement`, which must be `insert_block` or `update_block`, for a block of `versions`.
 // Appends each large value that has no location to `files`. Throws DamageError for damaged memory.
-// If a value cannot be read, throws values::DamagedValueError, or with `keeps_damage` stores it as
-// damaged.
+// If a value cannot be read, throws values::DamagedValueError, or with `keeps_damage` uses
+// ValueFiles::refer().
 void write_block(Statement& statement,
                  ValueFiles& files,
                  BlockId id,
                  const std::vector<StoredVersion>& versions,
                  bool keeps_damage = false);
+
+// Copies the values of `move` to new locations and updates their blocks, in one transaction.
+// Throws like write_block().
+void move_values(PreparedStatements& statements,
+                 ValueFiles& files,
+                 std::uint64_t generation,
+                 const ValueFiles::Move& move);
 
 // Returns the block in the current row of `query`, which must be one of the statements that select
 // blocks. Reads the values only if `query` selects them. Throws CorruptionError if the keys do not

@@ -103,20 +103,10 @@ bool GarbageCollector::move_values_step(std::uint64_t garbage_bytes_min) {
   const std::uint64_t usual_percent = is_mostly_garbage() ? 50 : 75;
   const auto sparse =
       files_.find_sparse_file(generation_, garbage_bytes_min == 0 ? 3 : usual_percent);
-  if (!sparse) {
+  if (sparse.empty()) {
     return false;
   }
-  Transaction transaction(statements_.database);
-  for (const std::uint64_t block : sparse->blocks) {
-    std::vector<StoredVersion> versions = read_versions(statements_, {generation_, block});
-    for (StoredVersion& version : versions) {
-      if (version.location && version.location->file == sparse->number) {
-        version.versioned.value = files_.release(*std::exchange(version.location, std::nullopt));
-      }
-    }
-    write_block(statements_.update_block, files_, {generation_, block}, versions);
-  }
-  files_.commit(transaction);
+  move_values(statements_, files_, generation_, sparse);
   return true;
 }
 
@@ -238,7 +228,7 @@ std::uint64_t GarbageCollector::sweep(Collection& collection, const Block& block
   collection.removed_bytes += garbage_bytes;
   for (std::size_t i = 0; i < entries.size(); ++i) {
     if (entries[i].location && (is_garbage[i] || is_value_garbage[i])) {
-      files_.release(*entries[i].location);
+      files_.release(block.number, *entries[i].location);
     }
   }
   if (needed_bytes == 0) {

@@ -1,6 +1,7 @@
 #include "store/state/salvage.hpp"
 
 #include "core/json_writer.hpp"
+#include "core/kv/damaged_values.hpp"
 #include "core/kv/mvcc/freed_value.hpp"
 #include "core/replica/base/applied_state.hpp"
 #include "store/log/files.hpp"
@@ -39,11 +40,15 @@ Log read_log(DataDirectory& directory) {
 }
 
 kv::Snapshot release_snapshot(VerifiedState& state) {
-  if (!state.value_damage.empty()) {
-    throw DamagedStateError(fmt::format(
-        "a value of key {} is damaged: {}", kv::quote_key(state.damaged_key), state.value_damage));
-  }
   return {state.row.metadata, std::move(state.state_machine), std::move(state.sessions)};
+}
+
+StoreError needed_value_error(const std::string& user, const std::string& defect) {
+  return StoreError(
+      fmt::format("{} needs a damaged value; the first defect is: {}; export another member, or "
+                  "leave the value out with `graftd export -salvage`",
+                  user,
+                  defect));
 }
 
 std::string without_advice(const StoreError& error) {
@@ -405,7 +410,13 @@ kv::Snapshot read_snapshot(DataDirectory& directory) {
     throw StoreError(
         fmt::format("{} cannot be read: {}", directory.path_of("state.db"), error.what()));
   }
-  return release_snapshot(*open_and_verify_state(directory, owner, {}));
+  const auto state = open_and_verify_state(directory, owner, {});
+  if (!state->value_damage.empty()) {
+    throw DamagedStateError(fmt::format("a value of key {} is damaged: {}",
+                                        kv::quote_key(state->damaged_key),
+                                        state->value_damage));
+  }
+  return release_snapshot(*state);
 }
 
 // In a copy of a running node, the journal may belong to another moment than state.db, and a
@@ -427,13 +438,21 @@ kv::Snapshot read_copied_snapshot(DataDirectory& directory) {
 FinalState read_final_state(DataDirectory& directory) {
   const Log log = read_log(directory);
   const Position base{.index = {log.last_index.value - log.entries.size()}};
-  const bool has_snapshot = directory.contains("state.db") || base.index != Index{};
-  return apply_log(has_snapshot
-                       ? release_snapshot(*open_and_verify_state(directory, log.identity, base))
-                       : kv::Snapshot{},
-                   log,
-                   true,
-                   [](const std::string& loss) { throw StoreError(loss); });
+  const auto refuse = [](const std::string& loss) { throw StoreError(loss); };
+  if (!directory.contains("state.db") && base.index == Index{}) {
+    return apply_log({}, log, true, refuse);
+  }
+  // A damaged value matters only if the log needs it, or if it remains afterward.
+  const auto state = open_and_verify_state(directory, log.identity, base);
+  try {
+    FinalState result = apply_log(release_snapshot(*state), log, true, refuse);
+    if (const auto damaged = kv::find_damaged_values(result.store); !damaged.empty()) {
+      throw needed_value_error("key " + kv::quote_key(damaged.front().key), state->value_damage);
+    }
+    return result;
+  } catch (const values::DamagedValueError& error) {
+    throw needed_value_error("a log entry", error.what());
+  }
 }
 
 FinalState salvage_final_state(DataDirectory& directory, const LossCallback& on_loss) {

@@ -4,6 +4,7 @@
 #include "core/overloaded.hpp"
 #include "store/data_directory.hpp"
 #include "store/failed_write.hpp"
+#include "store/file.hpp"
 #include "store/log/files.hpp"
 #include "store/state/garbage_collector.hpp"
 #include "store/state/recovery.hpp"
@@ -99,6 +100,16 @@ std::optional<MembersFile> find_repairers(const DataDirectory& directory,
   return latest.voters().size() > own_votes ? file : std::nullopt;
 }
 
+// A start verifies all values, but may find them in the page cache. Each start reads another eighth
+// of the files from the device, so that restarts before the end of a scrub hide no damage forever.
+void release_some_caches(const DataDirectory& directory, Incarnation incarnation) {
+  for (const std::string& name : directory.list()) {
+    if (is_value_file(name) && digest_of(name, {incarnation.value}).value % 8 == 0) {
+      directory.open_for_reading(name)->release_cache();
+    }
+  }
+}
+
 // Returns true if replaying the log yields everything that the snapshot had.
 bool can_replay(const DataDirectory& directory,
                 const raft::Identity& identity,
@@ -150,6 +161,9 @@ struct StateStore::Impl {
   BlockUsage save_versions(const kv::SnapshotDelta& delta);
   std::uint64_t save(const kv::SnapshotDelta& delta);
   std::uint64_t save(const kv::SnapshotChunk& chunk);
+  std::uint64_t save(const kv::RestoredValues& restored);
+  void require_room(std::uint64_t bytes) const;
+  bool scrub_values(std::uint64_t bytes);
   SnapshotRow write_metadata(Tables& tables,
                              std::uint64_t generation,
                              const kv::SnapshotMetadata& metadata);
@@ -353,6 +367,25 @@ std::uint64_t StateStore::Impl::save(const kv::SnapshotDelta& delta) {
   return written_bytes;
 }
 
+void StateStore::Impl::require_room(std::uint64_t bytes) const {
+  if (!files.has_room(bytes)) {
+    throw NoSpaceError("the disk has no room for a repair");
+  }
+}
+
+std::uint64_t StateStore::Impl::save(const kv::RestoredValues& restored) {
+  if (current == nullptr) {
+    throw CorruptionError("it has not been replaced yet");
+  }
+  std::uint64_t bytes = 0;
+  for (const kv::Value& value : restored.values) {
+    bytes += value.size();
+  }
+  require_room(bytes);
+  move_values(current->statements, files, row.generation, files.find_restored(restored.values));
+  return bytes;
+}
+
 void StateStore::Impl::remove_incoming() {
   incoming.reset();
   for (const char* name : {incoming_file, "incoming.db-journal"}) {
@@ -381,6 +414,11 @@ void StateStore::Impl::begin_incoming(bool is_rewrite) {
 std::uint64_t StateStore::Impl::save(const kv::SnapshotChunk& chunk) {
   if (chunk.first) {
     begin_incoming(chunk.is_rewrite);
+  }
+  if (chunk.state_bytes > 0) {
+    const ValueFiles::Usage usage = files.usage();
+    const std::uint64_t kept_bytes = chunk.is_rewrite ? usage.file_bytes - usage.garbage_bytes : 0;
+    require_room(chunk.state_bytes - std::min(chunk.state_bytes, kept_bytes));
   }
   ensure(incoming.has_value(), "a snapshot transfer begins with its first chunk");
   if (chunk.records.empty() && chunk.kvs.empty() && chunk.changes.empty() && !chunk.metadata) {
@@ -437,6 +475,33 @@ void StateStore::Impl::install_incoming() {
   }
 }
 
+// Values that can still be read need no other member.
+bool StateStore::Impl::scrub_values(std::uint64_t bytes) {
+  if (incoming && incoming->tables != nullptr) {
+    return false;  // Some files belong to blocks that state.db does not have.
+  }
+  const ValueFiles::ScrubResult result = files.scrub(bytes);
+  if (result.problem.empty()) {
+    return result.is_complete;
+  }
+  const auto move = [&] {
+    require_room(bytes);
+    move_values(current->statements, files, row.generation, result.endangered);
+  };
+  try {
+    if (!result.endangered.empty() && !try_writing(move)) {
+      throw DamageError(integrity::Fault::values,
+                        result.problem + ", and the disk has no room for a copy");
+    }
+  } catch (const StoreError& error) {  // A scrub tolerates failed reads, but not a failed write.
+    abort_on_failed_write(directory.path(), error);
+  }
+  if (result.has_unreadable) {
+    throw DamageError(integrity::Fault::values, result.problem);
+  }
+  throw DamageError(integrity::Fault::state_file, result.problem, true);
+}
+
 bool StateStore::Impl::scrub(std::uint64_t bytes) {
   if (current == nullptr) {
     return false;
@@ -445,11 +510,12 @@ bool StateStore::Impl::scrub(std::uint64_t bytes) {
     is_scrubbing_values = current->scrub.step(
         row.generation, current->collector.next_block_number(), static_cast<std::int64_t>(bytes));
   }
-  if (!is_scrubbing_values || !files.scrub(value_scrub_factor * bytes)) {
+  if (!is_scrubbing_values || !scrub_values(value_scrub_factor * bytes)) {
     return false;
   }
   is_scrubbing_values = false;
-  if (members && !read_members_file(directory, row.storage_id)) {
+  if (members && (!reread_from_device(directory, "members") ||
+                  !read_members_file(directory, row.storage_id))) {
     write_members_file(directory, row.storage_id, *members);
     throw DamageError(
         integrity::Fault::state_file, directory.path_of("members") + " is damaged", true);
@@ -476,6 +542,7 @@ StateStore StateStore::open(DataDirectory& directory,
   if (!directory.contains("state.db") && log_base.index == Index{}) {
     create_state_database(directory, identity);
   }
+  release_some_caches(directory, identity.incarnation);
   const auto state = open_and_verify_state(directory, identity, log_base, memory_max);
   state->files.delete_orphans();
   auto impl = std::make_unique<Impl>(directory, std::move(state->files), state->row);

@@ -14,13 +14,14 @@
 // log entry. It is loaded into memory at startup. Only large values stay on disk, in files beside
 // it.
 //
-// There are two kinds of write (kv::SnapshotWrite), and each is atomic:
+// There are three kinds of write (kv::SnapshotWrite), and each is atomic:
 //
 //   * A delta is a local, incremental snapshot. It stores only what has changed since the previous
 //     snapshot, so its cost does not depend on the size of the state.
 //   * A chunk is part of a complete snapshot from the leader. Chunks fill incoming.db, and
 //     the last one renames it to state.db. An interrupted transfer therefore leaves the old
 //     snapshot intact, and a repair needs nothing of a damaged file.
+//   * Restored values, which another member has supplied, are appended like those of a delta.
 //
 // The database has a rollback journal, so a new value is written once.
 //

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <charconv>
 #include <functional>
+#include <tuple>
 
 namespace graftd::store::state {
 
@@ -29,6 +30,14 @@ std::uint64_t value_file_number(std::string_view name) {
   return name == value_file_name(number) ? number : 0;
 }
 
+bool is_readable(kv::Value value) {
+  try {
+    return value.load();
+  } catch (const values::DamagedValueError&) {
+    return false;
+  }
+}
+
 bool is_damaged(const kv::Value& value) {
   return value.cell()->damage() != kv::ValueCell::Damage::none;
 }
@@ -36,12 +45,6 @@ bool is_damaged(const kv::Value& value) {
 }  // namespace
 
 bool is_value_file(std::string_view name) { return value_file_number(name) != 0; }
-
-ValueFiles::Reference& ValueFiles::OpenFile::at(std::uint64_t offset) {
-  const auto found = std::ranges::lower_bound(references, offset, {}, &Reference::offset);
-  ensure(found != references.end() && found->offset == offset, "a block refers to a known value");
-  return *found;
-}
 
 void ValueFiles::OpenFile::prune() {
   std::erase_if(references, [&](const Reference& reference) {
@@ -77,7 +80,7 @@ void ValueFiles::adopt(BlockId block, ValueLocation location, const kv::Value& v
 
 void ValueFiles::delete_orphans() {
   for (auto& [number, open] : files_) {
-    std::ranges::sort(open.references, {}, &Reference::offset);
+    std::ranges::stable_sort(open.references, {}, &Reference::offset);
   }
   for (const std::string& name : directory_.list()) {
     if (is_value_file(name) && !files_.contains(value_file_number(name))) {
@@ -100,8 +103,7 @@ std::uint64_t ValueFiles::choose_file(std::uint64_t generation) {
 }
 
 ValueLocation ValueFiles::append(BlockId block, const kv::Value& value, const kv::Value& loaded) {
-  const std::string zeros(loaded.is_loaded() ? 0 : value.size(), '\0');
-  std::string_view bytes = loaded.is_loaded() ? loaded.view() : zeros;
+  std::string_view bytes = loaded.view();
   if (!appending_to_) {
     appending_to_ = choose_file(block.generation);
   }
@@ -141,9 +143,45 @@ void ValueFiles::finish_appending() {
   appending_to_.reset();
 }
 
-kv::Value ValueFiles::release(ValueLocation location) {
-  released_.push_back(location);
-  return files_.at(location.file).at(location.offset).value;
+// The collector may have moved the original since the value was copied, so its contents identify
+// it. Another copy of those may be damaged for good, so the value's own place is preferred, and
+// then the newest one that is not known to be damaged.
+ValueLocation ValueFiles::refer(BlockId block, const kv::Value& value) {
+  const values::Place place = values::place_of(value);
+  std::set<std::tuple<bool, bool, ValueLocation>> candidates;
+  for (const auto& [number, open] : files_) {
+    for (const Reference& reference : open.references) {
+      if (reference.block != Reference::released && reference.value == value &&
+          open.generation == block.generation) {
+        const bool is_own = open.file == place.file && reference.offset == place.offset;
+        candidates.insert({is_own, !is_damaged(reference.value), {number, reference.offset}});
+      }
+    }
+  }
+  if (!candidates.empty()) {
+    const auto best = std::get<ValueLocation>(*candidates.rbegin());
+    appended_.push_back({best.file, {best.offset, block.number, value}});
+    return best;
+  }
+  ++last_number_;
+  files_[last_number_] = {.file = nullptr, .generation = block.generation};
+  appended_.push_back({last_number_, {0, block.number, value}});
+  return {last_number_, 0};
+}
+
+void ValueFiles::release(OpenFile& open, Reference& reference) {
+  released_.push_back({&open, &reference, reference.block});
+  reference.block = Reference::released;
+}
+
+kv::Value ValueFiles::release(std::uint64_t block, ValueLocation location) {
+  OpenFile& open = files_.at(location.file);
+  const auto sharing =
+      std::ranges::equal_range(open.references, location.offset, {}, &Reference::offset);
+  const auto found = std::ranges::find(sharing, block, &Reference::block);
+  ensure(found != sharing.end(), "a block refers to a known value");
+  release(open, *found);
+  return found->value;
 }
 
 void ValueFiles::commit(Transaction& transaction) {
@@ -152,6 +190,12 @@ void ValueFiles::commit(Transaction& transaction) {
   }
   pacer_ = {};
   transaction.commit();
+  std::set<OpenFile*> changed;
+  for (const auto& [open, reference, block] : std::exchange(released_, {})) {
+    open->garbage_bytes = std::min(open->size, open->garbage_bytes + reference->value.size());
+    --open->live_values;
+    changed.insert(open);
+  }
   for (auto& [number, reference] : std::exchange(appended_, {})) {
     OpenFile& open = files_.at(number);
     open.committed_size = open.size;
@@ -160,17 +204,10 @@ void ValueFiles::commit(Transaction& transaction) {
           values::make_cell);  // The caller keeps its bytes, but this object must not.
     }
     values::evict(reference.value, open.file, reference.offset);
-    open.references.push_back(std::move(reference));
+    const auto later =
+        std::ranges::upper_bound(open.references, reference.offset, {}, &Reference::offset);
+    open.references.insert(later, std::move(reference));
     ++open.live_values;
-  }
-  std::set<OpenFile*> changed;
-  for (const ValueLocation& location : std::exchange(released_, {})) {
-    OpenFile& open = files_.at(location.file);
-    Reference& reference = open.at(location.offset);
-    reference.block = Reference::released;
-    open.garbage_bytes += reference.value.size();
-    --open.live_values;
-    changed.insert(&open);
   }
   std::ranges::for_each(changed, &OpenFile::prune);
 }
@@ -179,7 +216,9 @@ void ValueFiles::roll_back() {
   appending_to_.reset();
   buffer_.clear();
   appended_.clear();
-  released_.clear();
+  for (const Release& undone : std::exchange(released_, {})) {
+    undone.reference->block = undone.block;
+  }
   for (auto& [number, open] : files_) {
     if (open.size != open.committed_size) {
       open.size = open.committed_size;
@@ -198,18 +237,20 @@ void ValueFiles::begin_rewrite() {
 }
 
 std::optional<ValueLocation> ValueFiles::reclaim(std::uint64_t block, const kv::Value& value) {
-  const values::Place place = is_rewriting_ ? values::place_of(value) : values::Place{};
-  for (auto next = files_.begin(); place.file != nullptr && next != files_.end(); ++next) {
-    auto& [number, open] = *next;
-    if (open.file != place.file || open.is_unreliable) {
+  if (!is_rewriting_ || value.cell() == nullptr) {
+    return std::nullopt;
+  }
+  const values::Place place = values::place_of(value);
+  for (auto& [number, open] : files_) {
+    if (open.file != place.file) {
       continue;
     }
-    const auto found =
-        std::ranges::lower_bound(open.references, place.offset, {}, &Reference::offset);
-    if (found != open.references.end() && found->value.cell() == value.cell() &&
-        found->block != Reference::released) {
-      found->block = block;
-      return ValueLocation{number, place.offset};
+    for (Reference& reference :
+         std::ranges::equal_range(open.references, place.offset, {}, &Reference::offset)) {
+      if (reference.value.cell() == value.cell() && reference.block != Reference::released) {
+        reference.block = block;
+        return ValueLocation{number, place.offset};
+      }
     }
   }
   return std::nullopt;
@@ -217,16 +258,50 @@ std::optional<ValueLocation> ValueFiles::reclaim(std::uint64_t block, const kv::
 
 void ValueFiles::end_rewrite() {
   for (auto& [number, open] : files_) {
-    for (const Reference& reference : open.references) {
+    for (Reference& reference : open.references) {
       if (reference.block == Reference::unclaimed) {
-        released_.push_back({number, reference.offset});
+        release(open, reference);
       }
     }
   }
 }
 
+bool ValueFiles::has_room(std::uint64_t bytes) const {
+  constexpr std::uint64_t margin_bytes = 1 << 20;
+  const std::uint64_t free_bytes = directory_.free_bytes();
+  return free_bytes >= bytes && free_bytes - bytes >= margin_bytes;
+}
+
+ValueFiles::Move ValueFiles::find_restored(std::span<const kv::Value> restored) {
+  std::set<const kv::ValueCell*> cells;
+  for (const kv::Value& value : restored) {
+    if (!values::place_of(value).resident.empty()) {  // Otherwise another write has saved it.
+      cells.insert(value.cell());
+    }
+  }
+  Move move;
+  for (auto& [number, open] : files_) {
+    for (const Reference& reference : open.references) {
+      if (reference.block != Reference::released && cells.contains(reference.value.cell())) {
+        move[reference.block].insert({number, reference.offset});
+        open.size_max = 0;
+        // The versions that share a location move together.
+        const SharedBytes bytes = values::place_of(reference.value).resident;
+        for (const Reference& sharing :
+             std::ranges::equal_range(open.references, reference.offset, {}, &Reference::offset)) {
+          if (sharing.block == reference.block) {
+            sharing.value.cell()->restore(bytes);
+          }
+        }
+      }
+    }
+  }
+  return move;
+}
+
 // The file is opened again, which also shows whether it still exists.
-void ValueFiles::scrub_run(std::uint64_t number, const std::vector<Reference>& run) {
+ValueFiles::ScrubResult ValueFiles::scrub_run(std::uint64_t number,
+                                              const std::vector<Reference>& run) {
   const std::string name = value_file_name(number);
   const std::uint64_t first = run.front().offset;
   std::string bytes(run.back().offset + run.back().value.size() - first, '\0');
@@ -235,31 +310,30 @@ void ValueFiles::scrub_run(std::uint64_t number, const std::vector<Reference>& r
     directory_.open_for_reading(name)->read_uncached(first, bytes);
   } catch (const StoreError&) {
     if (directory_.contains(name)) {
-      return;  // A lack of descriptors, for example, is no damage.
+      return {};  // A lack of descriptors, for example, is no damage.
     }
     problem = "is missing";
   } catch (const std::runtime_error& error) {
     problem = fmt::format("cannot be read: {}", error.what());
   }
-  std::vector<kv::Value> suspects;
-  bool has_mismatch = false;
+  ScrubResult result;
   for (const auto& [offset, block, value] : run) {
-    const bool differs =
-        hash_content({&bytes[offset - first], value.size()}) != value.content_hash();
-    has_mismatch |= differs;
-    if (differs || is_damaged(value)) {
-      suspects.push_back(value);
+    if (hash_content({&bytes[offset - first], value.size()}) != value.content_hash()) {
+      result.problem = directory_.path_of(name) + " " + problem;
+      files_.at(number).size_max = 0;
+      if (is_readable(value)) {
+        result.endangered[block].insert({number, offset});
+      } else {
+        result.has_unreadable = true;
+      }
+    } else if (is_damaged(value)) {
+      is_readable(value);  // A read that succeeds clears the mark.
     }
   }
-  values::load_all(suspects);
-  if (has_mismatch) {
-    files_.at(number).is_unreliable = true;
-    files_.at(number).size_max = 0;
-    throw DamageError(integrity::Fault::state_file, directory_.path_of(name) + " " + problem);
-  }
+  return result;
 }
 
-bool ValueFiles::scrub(std::uint64_t bytes) {
+ValueFiles::ScrubResult ValueFiles::scrub(std::uint64_t bytes) {
   if (last_scrubbed_file_ == 0) {
     last_scrubbed_file_ = last_number_;
   }
@@ -267,7 +341,7 @@ bool ValueFiles::scrub(std::uint64_t bytes) {
   if (file == files_.end() || file->first > last_scrubbed_file_) {
     next_scrubbed_ = {};
     last_scrubbed_file_ = 0;
-    return true;
+    return {.is_complete = true};
   }
   const auto& [number, open] = *file;
   std::vector<Reference> run;
@@ -284,15 +358,19 @@ bool ValueFiles::scrub(std::uint64_t bytes) {
   }
   next_scrubbed_ = next == open.references.end() ? ValueLocation{number + 1}
                                                  : ValueLocation{number, next->offset};
-  if (!run.empty()) {
-    scrub_run(number, run);
+  if (run.empty()) {
+    return {};
   }
-  return false;
+  ScrubResult result = scrub_run(number, run);
+  if (!result.endangered.empty() && !has_room(bytes)) {
+    next_scrubbed_ = {number, run.front().offset};  // The pass waits here until they can be copied.
+  }
+  return result;
 }
 
-std::optional<ValueFiles::SparseFile> ValueFiles::find_sparse_file(std::uint64_t generation,
-                                                                   std::uint64_t garbage_percent) {
-  std::optional<SparseFile> sparse;
+ValueFiles::Move ValueFiles::find_sparse_file(std::uint64_t generation,
+                                              std::uint64_t garbage_percent) {
+  std::optional<std::uint64_t> sparse;
   std::uint64_t fewest_bytes = UINT64_MAX;
   for (const auto& [number, open] : files_) {
     const bool is_tiny =
@@ -306,26 +384,29 @@ std::optional<ValueFiles::SparseFile> ValueFiles::find_sparse_file(std::uint64_t
               return reference.block != Reference::released && is_damaged(reference.value);
             })) {
       fewest_bytes = open.size - open.garbage_bytes;
-      sparse = {number, {}};
+      sparse = number;
     }
   }
-  if (!sparse) {
-    return std::nullopt;
+  if (!sparse || !has_room(fewest_bytes)) {
+    return {};
   }
-  OpenFile& open = files_.at(sparse->number);
+  OpenFile& open = files_.at(*sparse);
   open.size_max = 0;
   constexpr std::size_t blocks_max = 16;
   std::uint64_t bytes = 0;
-  for (auto next = open.references.begin();
-       next != open.references.end() && bytes < moved_bytes_per_step &&
-       sparse->blocks.size() < blocks_max;
-       ++next) {
-    if (next->block != Reference::released) {
-      bytes += next->value.size();
-      sparse->blocks.insert(next->block);
+  Move move;
+  for (const Reference& reference : open.references) {
+    if (reference.block == Reference::released) {
+      continue;
     }
+    if (!move.contains(reference.block) &&
+        (bytes >= moved_bytes_per_step || move.size() == blocks_max)) {
+      break;
+    }
+    bytes += reference.value.size();
+    move[reference.block].insert({*sparse, reference.offset});
   }
-  return sparse;
+  return move;
 }
 
 void ValueFiles::keep_only(std::uint64_t generation) {
@@ -349,7 +430,7 @@ bool ValueFiles::shrink(OpenFile& deleted) {
   for (const Reference& reference : deleted.references) {
     held_bytes += reference.value.size();
   }
-  if (held_bytes == 0 || held_bytes > deleted.size / 4 ||
+  if (held_bytes == 0 || held_bytes > deleted.size / 4 || !has_room(held_bytes) ||
       std::ranges::any_of(deleted.references, is_damaged, &Reference::value)) {
     return false;
   }
@@ -366,6 +447,8 @@ bool ValueFiles::shrink(OpenFile& deleted) {
     }
   } catch (const NoSpaceError&) {
     return false;
+  } catch (const values::DamagedValueError&) {
+    return false;  // The snapshot write that is making room must not fail for this.
   }
   for (const Reference& reference : copy.references) {
     values::evict(reference.value, copy.file, reference.offset);
@@ -385,7 +468,9 @@ bool ValueFiles::delete_unused_file() {
     std::erase_if(deleted_, [](const OpenFile& open) { return open.file.use_count() <= 1; });
     return has_shrunk;
   }
-  directory_.remove(value_file_name(unused->first));
+  if (const std::string name = value_file_name(unused->first); directory_.contains(name)) {
+    directory_.remove(name);
+  }
   deleted_.push_back(std::move(files_.extract(unused).mapped()));
   return true;
 }

@@ -12,6 +12,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <span>
 #include <vector>
 
 // The append-only files `values-NUMBER`, which hold the bytes of large values and nothing else. The
@@ -38,6 +39,8 @@ bool is_value_file(std::string_view name);
 struct ValueLocation {
   std::uint64_t file = 0;
   std::uint64_t offset = 0;
+
+  auto operator<=>(const ValueLocation&) const = default;
 };
 
 // Identifies a row of the `block` table.
@@ -68,11 +71,15 @@ class ValueFiles {
 
   // ---- Transactions ----
 
-  // Writes the bytes of `loaded`, a copy of `value`, for `block`; zeros if it has none. Requires:
+  // Writes the bytes of `loaded`, a copy of `value`, for `block`. Requires:
   // all blocks of a transaction have the same generation.
   ValueLocation append(BlockId block, const kv::Value& value, const kv::Value& loaded);
-  // Declares that no block refers to `location` any longer, and returns the value that is there.
-  kv::Value release(ValueLocation location);
+  // Returns a location for a `value` that cannot be read now, and writes nothing. That is the
+  // location of the version whose value it has kept, or else one in a file that does not exist.
+  ValueLocation refer(BlockId block, const kv::Value& value);
+
+  // Declares that `block` no longer refers to `location`, and returns the value that is there.
+  kv::Value release(std::uint64_t block, ValueLocation location);
   // Fsyncs the appended bytes, commits `transaction`, and evicts the values to their new places.
   void commit(Transaction& transaction);
   // Undoes all calls since the last commit, and frees their space.
@@ -87,24 +94,32 @@ class ValueFiles {
   std::optional<ValueLocation> reclaim(std::uint64_t block, const kv::Value& value);
   void end_rewrite();
 
-  // Reads about the next `bytes` from the disk itself, and marks the damaged values. Returns true
-  // at the end of a pass. Throws values::DamagedValueError or DamageError, after which the pass can
-  // continue.
-  bool scrub(std::uint64_t bytes);
+  // The values to copy to new locations, by the number of their block.
+  using Move = std::map<std::uint64_t, std::set<ValueLocation>>;
+
+  // Returns the move that saves the `restored` values. Nothing more is appended to their files.
+  Move find_restored(std::span<const kv::Value> restored);
+
+  struct ScrubResult {
+    bool is_complete = false;     // The pass has ended.
+    std::string problem{};        // Empty if the disk has returned the right bytes.
+    bool has_unreadable = false;  // Their cells say which values those are.
+    Move
+        endangered{};  // These survive in the page cache or the open file, or the error has passed.
+  };
+
+  // Reads about the next `bytes` from the disk itself.
+  ScrubResult scrub(std::uint64_t bytes);
+
+  // Returns true if `bytes` can be written, and leave some space for the log.
+  bool has_room(std::uint64_t bytes) const;
 
   // ---- Collection ----
 
-  // A file that is worth emptying, and the next blocks that refer to it.
-  struct SparseFile {
-    std::uint64_t number = 0;
-    std::set<std::uint64_t> blocks;  // They have about 1 MiB in the file.
-  };
-
-  // Returns the file of `generation` with the fewest live bytes among those of which at least
-  // `garbage_percent` is garbage and the tiny ones of earlier processes. Nothing more is appended
-  // to it.
-  std::optional<SparseFile> find_sparse_file(std::uint64_t generation,
-                                             std::uint64_t garbage_percent);
+  // Chooses the file of `generation` with the fewest live bytes among those of which at least
+  // `garbage_percent` is garbage and the tiny ones of earlier processes, and returns about 1 MiB of
+  // its values. Nothing more is appended to it. Returns no values if the disk lacks room for all.
+  Move find_sparse_file(std::uint64_t generation, std::uint64_t garbage_percent);
   // Releases all values of the other generations, without a transaction.
   void keep_only(std::uint64_t generation);
   // Deletes one file that no block refers to, or frees the space of one deleted file that readers
@@ -138,19 +153,25 @@ class ValueFiles {
     std::uint64_t size_max = 0;  // Values are appended until the file has reached this size.
     std::uint64_t garbage_bytes = 0;
     std::uint64_t live_values = 0;
-    bool is_unreliable = false;  // Some values survive only in the page cache or the open file.
-    std::deque<Reference> references{};  // Sorted by offset.
+    std::deque<Reference>
+        references{};  // Sorted by offset. After refer(), several can have the same one.
 
-    Reference& at(std::uint64_t offset);
     // Forgets the released values that no reader holds.
     void prune();
+  };
+
+  struct Release {
+    OpenFile* open = nullptr;
+    Reference* reference = nullptr;
+    std::uint64_t block = 0;  // For a rollback.
   };
 
   std::uint64_t choose_file(std::uint64_t generation);
   void write_buffer();
   void finish_appending();
   bool shrink(OpenFile& deleted);
-  void scrub_run(std::uint64_t number, const std::vector<Reference>& run);
+  void release(OpenFile& open, Reference& reference);
+  ScrubResult scrub_run(std::uint64_t number, const std::vector<Reference>& run);
 
   DataDirectory& directory_;
   std::map<std::uint64_t, OpenFile> files_;  // By number.
@@ -165,7 +186,7 @@ class ValueFiles {
   std::string buffer_;  // The unwritten end of that file.
   SyncPacer pacer_;
   std::vector<std::pair<std::uint64_t, Reference>> appended_;  // With the number of the file.
-  std::vector<ValueLocation> released_;
+  std::vector<Release> released_;
 };
 
 }  // namespace graftd::store::state

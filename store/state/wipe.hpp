@@ -11,6 +11,8 @@ namespace graftd::store::state {
 // The files of the log and the snapshot, in the order in which they can be deleted.
 inline constexpr std::array store_files = {"incoming.db-journal",
                                            "incoming.db",
+                                           "raft.db.rewritten",
+                                           "raft2.db.rewritten",
                                            "members",
                                            "synced",
                                            "state.db-journal",

@@ -67,6 +67,12 @@ class FileCell final : public kv::ValueCell {
 
   Damage damage() const override { return damage_; }
 
+  void restore(SharedBytes bytes) override {
+    const std::lock_guard lock(mutex_);
+    place_.resident = std::move(bytes);
+    damage_ = Damage::none;
+  }
+
   std::unique_ptr<ValueCell> clone() const override {
     return std::make_unique<FileCell>(size, hash, place());
   }

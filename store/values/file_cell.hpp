@@ -10,7 +10,7 @@ namespace graftd::store::values {
 
 // Where the bytes of a value are.
 struct Place {
-  SharedBytes resident{};  // Empty once the bytes are in the file.
+  SharedBytes resident{};  // Empty once the bytes are in the file, unless it has lost them.
   std::shared_ptr<const File> file{};
   std::uint64_t offset = 0;
 };

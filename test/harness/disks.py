@@ -58,14 +58,18 @@ class SmallDisk:
         os.unlink(self.ballast)
 
 
+def preloading(directory, name):
+    """Compiles `name`.c into `directory`, and returns the environment of a node that loads it."""
+    library = os.path.join(directory, name + ".so")
+    if not os.path.exists(library):
+        source = os.path.join(REPOSITORY, "test", "harness", name + ".c")
+        subprocess.run(["cc", "-shared", "-fPIC", "-o", library, source], check=True)
+    return {"LD_PRELOAD": library, "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"}
+
+
 def slow_disk(directory, delay_path):
     """Returns the environment of a node whose fsyncs take the milliseconds written in the file `delay_path`."""
-    library = os.path.join(directory, "slow_fsync.so")
-    if not os.path.exists(library):
-        source = os.path.join(REPOSITORY, "test", "harness", "slow_fsync.c")
-        subprocess.run(["cc", "-shared", "-fPIC", "-o", library, source], check=True)
-    return {"LD_PRELOAD": library, "SLOW_FSYNC_FILE": delay_path,
-            "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"}
+    return {**preloading(directory, "slow_fsync"), "SLOW_FSYNC_FILE": delay_path}
 
 
 def file_hashes(directory):

@@ -7,7 +7,7 @@ import shutil
 import subprocess
 
 from harness import gateway
-from harness.disks import fingerprint, slow_disk
+from harness.disks import fingerprint, preloading, slow_disk
 from harness.gateway import ALL_KEYS, Client
 from harness.http_client import request
 from harness.ports import Ports
@@ -63,6 +63,12 @@ class Member(Server):
         self.environment.update(slow_disk(self.cluster.directory, path))
         with open(path, "w", encoding="ascii") as file:
             file.write(str(milliseconds))
+
+    def fail_reads(self, text=b""):
+        """Makes the reads of `text` from any file fail, or none. Call it for the first time before start()."""
+        path = pathlib.Path(self.directory + ".unreadable")
+        self.environment.update(preloading(self.cluster.directory, "failing_reads"), FAILING_READS_FILE=str(path))
+        path.write_bytes(text)
 
     def probe(self, path):
         """Sends a GET to the metrics listener and returns the Response. Raises OSError if there is none."""

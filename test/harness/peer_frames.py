@@ -3,7 +3,7 @@
 import ctypes
 import time
 
-WIRE_VERSION = bytes([2])  # raft::wire_version
+WIRE_VERSION = bytes([3])  # raft::wire_version
 
 _xxh3 = ctypes.CDLL("libxxhash.so.0").XXH3_64bits
 _xxh3.argtypes = (ctypes.c_char_p, ctypes.c_size_t)

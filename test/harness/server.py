@@ -72,6 +72,7 @@ class BaseCluster(abc.ABC):
     def __init__(self, flags):
         self.directory = tempfile.mkdtemp(prefix="graftd-e2e-")
         self.flags = list(flags)
+        self.expects_damage = False
 
     def __enter__(self):
         return self
@@ -86,7 +87,8 @@ class BaseCluster(abc.ABC):
         if kind is not None and not issubclass(kind, unittest.SkipTest):
             for server in self.servers():
                 print(f"--- {server} log ---\n{server.log()[-2000:]}", file=sys.stderr)
-        check_no_alarm(server.log() for server in self.servers())
+        if not self.expects_damage:
+            check_no_alarm(server.log() for server in self.servers())
         shutil.rmtree(self.directory, ignore_errors=True)
 
     @abc.abstractmethod

@@ -13,7 +13,8 @@
 #   == NAME          starts a mutant
 #   file PATH        the source file to patch
 #   -TEXT, +TEXT     the lines to replace, which must occur exactly once, and their replacement
-#   sim FLAG         only the simulator tests the mutant, with this flag
+#   sim FLAG...      only the simulator tests the mutant, with these flags
+#   scenarios        the scenarios test the mutant too, although it is in store/ or core/formation
 #   vizor CHECK...   vizor's checker, which sees only events, must also detect the mutant with one of
 #                    these checks
 #   seed N           a seed that is known to show the mutant to vizor; it is tried first
@@ -202,7 +203,11 @@ test_mutant() {
     sim_arguments=(--formation) run_scenarios=
   fi
   if grep -q '^sim ' "$mutant"; then
-    sim_arguments=("$(sed -n 's/^sim //p' "$mutant")") run_scenarios=
+    read -ra sim_arguments < <(sed -n 's/^sim //p' "$mutant")
+    run_scenarios=
+  fi
+  if grep -qx scenarios "$mutant"; then
+    run_scenarios=yes
   fi
   [ "$seeds_rate" -eq 0 ] || run_scenarios=
   if ! apply_mutant "$mutant" "$source_dir/$file" "$dir/mutated.cpp" 2>"$dir/log" ||

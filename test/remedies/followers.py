@@ -94,7 +94,7 @@ def put_directory_back(cluster, advice):
 
 
 def delete_damaged_file(cluster, advice):
-    os.unlink(advice.says(r"(\S+) is damaged.* delete this file"))
+    os.unlink(advice.says(r"(/\S+) is damaged.* delete this file"))
     advice.member.boot()
 
 
@@ -266,6 +266,12 @@ def keep_this_state(cluster, advice):
         member.save()
         os.remove(os.path.join(member.halt().directory, advice.says("delete its file (.*?),")))
         member.boot().wait_log("repaired this member")
+    disarm(cluster, advice)
+
+
+def force_this_state(cluster, advice):
+    cluster.stop()
+    force(cluster, advice.member, advice.says("restart the one you keep once with " + FORCE_FLAG))
     disarm(cluster, advice)
 
 

@@ -177,14 +177,25 @@ def damaged_only_member(cluster):
     return Advice(member)
 
 
-def damaged_log(cluster, size=3):
+def damaged_log(cluster, size, *other_files):
     member = cluster.form(size)[-1]
     cluster.backup = member.save()
     cluster.at_risk = member.write()
     member.terminate()
-    overwrite(member.file("raft.db"))
-    member.boot().wait_exit()
-    return Advice(member)
+    for name in ("raft.db", *other_files):
+        overwrite(member.file(name))
+    return Advice(member.boot())
+
+
+def damaged_log_and_identity(cluster):
+    return damaged_log(cluster, 3, "identity")
+
+
+def damaged_log_beside_a_stopped_member(cluster):
+    _, stopped, member = cluster.form()
+    stopped.halt()
+    overwrite(member.halt().file("raft.db"))
+    return Advice(member.boot())
 
 
 def damaged_log_without_a_quorum(cluster):
@@ -215,6 +226,13 @@ def damaged_value(cluster, is_compared=False):
         path.write_bytes(content)
     flip_in_files(store.glob("values-*"), b"doomed")
     return Advice(member.boot())
+
+
+def damaged_value_on_a_stopped_member(cluster):
+    member = cluster.form()[2]
+    member.put(b"doomed", b"doomed" * 100)
+    flip_in_files(save_and_compact_log(member).halt().file("").glob("values-*"), b"doomed")
+    return Advice(member)
 
 
 def damaged_value_that_an_entry_compares(cluster):
@@ -259,7 +277,7 @@ def nothing_intact(cluster):
 
 
 def damaged_incarnations(cluster):
-    member = cluster.form()[2]
+    member = cluster.form(2)[1]
     member.terminate()
     keep_copy(member)
     overwrite(member.file("incarnations"))

@@ -10,4 +10,5 @@ set_target_properties(graftd_scenarios PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PRO
 add_test(NAME scenarios COMMAND graftd_scenarios ${CMAKE_CURRENT_SOURCE_DIR})
 set_tests_properties(scenarios PROPERTIES LABELS scenarios)
 graftd_add_test(scenarios_test many_writes_test.cpp cold_values_test.cpp script_test.cpp integrity_test.cpp
-                commands.cpp scenario_cluster.cpp script.cpp LIBRARIES graftd_sim_checked)
+                damaged_log_test.cpp commands.cpp scenario_cluster.cpp script.cpp
+                LIBRARIES graftd_sim_storage graftd_core_formation)

@@ -37,6 +37,22 @@ struct ColdCluster {
     return run("");
   }
 
+  sim::SimulatedCell& cell_of(const NodeId& id) {
+    return dynamic_cast<sim::SimulatedCell&>(
+        *cluster.replica_of(id).store().find("a")->value.cell());
+  }
+
+  // Runs `commands` and completes all loads, `rounds` times.
+  doctest::String run_with_loads(const std::string& commands, int rounds) {
+    doctest::String output;
+    for (int round = 0; round < rounds; ++round) {
+      while (cluster.finish_load(n0) || cluster.finish_load(n1)) {
+      }
+      output += run(commands);
+    }
+    return output;
+  }
+
   // Puts b=equal or b=different.
   void compare() {
     const kv::Comparison comparison{
@@ -58,11 +74,19 @@ struct ColdCluster {
 }  // namespace
 
 TEST_CASE_FIXTURE(ColdCluster, "a cold get delays nothing else, and outlives its key") {
+  sim::SimulatedCell& cell = cell_of(n0);
   CHECK(run("local_get n0 a") == "");
   CHECK(run("put n0 a=2; delete n0 a; compact n0; stabilize n0 n1; local_get n0 a") ==
         Contains("not found"));
   SUBCASE("intact") { CHECK(finish_load(n0) == Contains(value.c_str())); }
-  SUBCASE("damaged") { CHECK(finish_load(n0, true) == Contains("could not read a value")); }
+  SUBCASE("damaged") {
+    cell.is_damaged = true;
+    CHECK(finish_load(n0) == Contains("could not read a value from its disk"));
+  }
+  SUBCASE("a read error that passes") {
+    CHECK(finish_load(n0, true) == "");
+    CHECK(finish_load(n0) == Contains(value.c_str()));
+  }
 }
 
 TEST_CASE_FIXTURE(ColdCluster, "a leader sends heartbeats while a comparison waits for the disk") {
@@ -82,13 +106,50 @@ TEST_CASE_FIXTURE(ColdCluster, "a comparison of a damaged value is neither true 
   CHECK(run("local_get n1 c") == Contains("not found"));
 }
 
-TEST_CASE_FIXTURE(ColdCluster, "a member that none can replace serves all but its damaged value") {
-  kv::ValueCell* cell = cluster.replica_of(n0).store().find("a")->value.cell();
-  dynamic_cast<sim::SimulatedCell&>(*cell).is_damaged = true;
-  cell->read(kv::ValueCell::Reach::disk);
+TEST_CASE_FIXTURE(ColdCluster, "a read waits until a follower has supplied the leader's value") {
+  cell_of(n0).is_damaged = true;
   run("local_get n0 a");
-  CHECK(finish_load(n0, true) == Contains("damaged value for key \"a\""));
+  const doctest::String output = run_with_loads("tick_and_stabilize n0 1 n0 n1", 5);
+  CHECK(output == Contains(value.c_str()));
+  CHECK(run("status n0") == Contains("leader t2"));
+  CHECK(cluster.status_of(n0).integrity.repairs == 1);
+}
+
+TEST_CASE_FIXTURE(ColdCluster, "a repair ends only when the value is saved") {
+  cell_of(n0).is_damaged = true;
+  cluster.hold_snapshot_writes(n0, true);
+  run("local_get n0 a");
+  CHECK(run_with_loads("tick_and_stabilize n0 1 n0 n1", 40) == Contains(value.c_str()));
+  CHECK(cluster.status_of(n0).integrity.incident.is_open());
+}
+
+TEST_CASE_FIXTURE(ColdCluster, "other bytes of the same size repair nothing") {
+  cell_of(n0).is_damaged = true;
+  cell_of(n1).restore(std::string(value.size(), 'w'));
+  run("local_get n0 a");
+  CHECK(run_with_loads("tick_and_stabilize n0 1 n0 n1", 100) == Contains("a damaged value for"));
+  CHECK(cell_of(n0).is_damaged);
+}
+
+TEST_CASE_FIXTURE(ColdCluster, "a member serves all but a missing value, and keeps asking for it") {
+  cell_of(n0).is_damaged = true;
+  cell_of(n1).is_damaged = true;
+  run("local_get n0 a");
+  CHECK(run_with_loads("tick_and_stabilize n0 1 n0 n1", 100) ==
+        Contains("this member has a damaged value for key \"a\""));
   CHECK(run("put n0 b=2; stabilize n0 n1; local_get n0 b") == Contains("found 2"));
+  CHECK(cluster.replica_of(n0).condition() == Condition::degraded);
+  cell_of(n1).is_damaged = false;
+  run_with_loads("tick_and_stabilize n0 1 n0 n1", 150);
+  CHECK(cluster.replica_of(n0).condition() == Condition::intact);
+}
+
+TEST_CASE_FIXTURE(ColdCluster,
+                  "an entry that compares a damaged value is applied after its repair") {
+  cell_of(n1).is_damaged = true;
+  compare();
+  run_with_loads("tick_and_stabilize n0 1 n0 n1", 10);
+  CHECK(run("tick n1; local_get n1 b") == Contains("found equal"));
 }
 
 TEST_CASE_FIXTURE(ColdCluster, "a snapshot waits for its values, and omits none") {
@@ -99,8 +160,13 @@ TEST_CASE_FIXTURE(ColdCluster, "a snapshot waits for its values, and omits none"
     CHECK(run("tick_and_stabilize n0 5") == Contains("installs"));
   }
   SUBCASE("damaged") {
-    CHECK(finish_load(n0, true) == Contains("damaged"));
-    CHECK(run("tick_and_stabilize n0 5") != Contains("installs"));
+    cell_of(n0).is_damaged = true;
+    CHECK(run_with_loads("tick_and_stabilize n0 1", 20) == Contains("installs"));
+  }
+  SUBCASE("missing") {
+    cell_of(n0).is_damaged = true;
+    cell_of(n1).is_damaged = true;
+    CHECK(run_with_loads("tick_and_stabilize n0 1", 20) != Contains("installs"));
   }
 }
 

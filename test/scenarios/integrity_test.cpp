@@ -121,6 +121,15 @@ TEST_CASE_FIXTURE(CheckedCluster, "a leader that differs from its only witness r
   CHECK(condition(n2) == Condition::repairing);
 }
 
+TEST_CASE_FIXTURE(CheckedCluster, "a dispute outlasts a restart, and ends with a majority") {
+  diverge(n1);
+  run("tick_and_stabilize n0 60 n0 n1; crash n1; crash n0; start n0");
+  CHECK(cluster.status_of(n0).integrity.disputed_with == std::vector{n1});
+  run("tick n2; stabilize; tick n0; stabilize; tick_and_stabilize n0 40; tick_and_stabilize n2 40");
+  run("crash n0; start n0");
+  CHECK(cluster.status_of(n0).integrity.disputed_with.empty());
+}
+
 TEST_CASE_FIXTURE(CheckedCluster, "a repair waits for the voter that could confirm the leader") {
   run("crash n2; crash n1; start n1");
   lose_state(n1);

@@ -161,7 +161,7 @@ bool ScenarioCluster::finish_load(const NodeId& id, bool fails) {
   if (!fails) {
     std::ranges::for_each(load->values, &kv::Value::load);
   }
-  step(id, replica::ValuesLoaded{load, fails});
+  step(id, replica::ValuesLoaded{load, !std::ranges::all_of(load->values, &kv::Value::is_loaded)});
   return true;
 }
 

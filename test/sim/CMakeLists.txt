@@ -80,6 +80,7 @@ graftd_simulate(sim sim_forged_messages graftd_sim --seeds 1..20 --seconds 60 --
 graftd_simulate(sim sim_etcd_membership graftd_sim --seeds 1..30 --seconds 60 --etcd-membership)
 graftd_simulate(sim sim_auth_changes graftd_sim --seeds 1..20 --seconds 60 --auth-changes --storage real)
 graftd_simulate(sim sim_damage graftd_sim --seeds 1..60 --seconds 30 --damage)
+graftd_simulate(sim sim_storage_damage graftd_sim --seeds 1..30 --seconds 20 --damage --storage real)
 graftd_simulate(sim sim_formation graftd_sim --seeds 1..2000 --formation)
 graftd_simulate(sim sim_links graftd_sim --seeds 1..100 --links)
 graftd_simulate(sim sim_twice graftd_sim --seeds 1001..1020 --seconds 60 --twice)
@@ -90,6 +91,8 @@ set(seeds 9000)
 set(seeds_storage 1000)
 set(seeds_stream 400)
 graftd_simulate(sim-full sim_full_damage graftd_sim --seeds 1..2000 --seconds 30 --damage)
+graftd_simulate(sim-full sim_storage_full_damage graftd_sim --seeds 1..2000 --seconds 20 --damage
+                --storage real --within 300)
 graftd_simulate(sim-full sim_full graftd_sim --seeds 1..${seeds} --seconds 60 --within 300)
 graftd_simulate(sim-full sim_storage_full graftd_sim --seeds 1..${seeds_storage} --seconds 60
                 --storage real --within 120)

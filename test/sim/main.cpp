@@ -173,6 +173,17 @@ bool print_rule_counts(const std::vector<SeedResult>& results) {
   return is_complete;
 }
 
+Plan generate_plan(const Arguments& arguments, std::uint64_t seed) {
+  const std::chrono::seconds duration(arguments.seconds);
+  if (arguments.forged_messages) {
+    return random_forgery_plan(seed, duration);
+  }
+  if (arguments.etcd_membership) {
+    return random_etcd_membership_plan(seed, duration);
+  }
+  return arguments.damage ? random_damage_plan(seed, duration) : random_plan(seed, duration);
+}
+
 // Runs one seed. If it fails, prints its trace and replay command unless --count-failures is set.
 SeedResult run_seed(const Arguments& arguments, std::uint64_t seed) {
   if (arguments.formation) {
@@ -181,12 +192,10 @@ SeedResult run_seed(const Arguments& arguments, std::uint64_t seed) {
   if (arguments.links) {
     return run_links_seed(arguments, seed);
   }
-  const auto generate_plan = arguments.forged_messages   ? random_forgery_plan
-                             : arguments.etcd_membership ? random_etcd_membership_plan
-                                                         : random_plan;
-  Plan plan = generate_plan(seed, std::chrono::seconds(arguments.seconds));
+  Plan plan = generate_plan(arguments, seed);
   plan.damages_state = arguments.damage;
   plan.expects_progress &= !arguments.damage;  // A diverged leader answers no client.
+  plan.clients.loads_events = !arguments.damage;
   plan.clients.auth_clients = arguments.auth_changes ? 3 : 0;
   if (arguments.stream || arguments.stream_only) {
     // Each server reports the leader that it recognizes. Forged messages can make servers report
@@ -409,7 +418,7 @@ int run_program(int argc, char** argv) {
   app.add_flag("--etcd-membership",
                arguments.etcd_membership,
                "change the membership often, with the requests of etcd's API");
-  app.add_flag("--damage", arguments.damage, "also damage the state of one member at a time");
+  app.add_flag("--damage", arguments.damage, "also damage the memory and the files of members");
   app.add_flag("--links", arguments.links, "check bounds on slow and distant links instead");
   app.add_flag("--auth-changes", arguments.auth_changes, "add clients that change users and roles");
   app.add_flag("--formation", arguments.formation, "simulate starts, restores and forces instead");

@@ -48,6 +48,12 @@ SharedBytes SimulatedCell::read(Reach reach) {
   return is_damaged ? SharedBytes() : bytes_;
 }
 
+void SimulatedCell::restore(SharedBytes bytes) {
+  bytes_ = std::move(bytes);
+  is_damaged = false;
+  has_failed_ = false;
+}
+
 std::unique_ptr<kv::ValueCell> SimulatedCell::clone() const {
   auto copy = std::make_unique<SimulatedCell>(bytes_);
   copy->is_evicted = is_evicted;
@@ -59,8 +65,8 @@ void evict_values(const kv::SnapshotWrite& write) {
   if (const auto* chunk = std::get_if<kv::SnapshotChunk>(&write)) {
     evict_all(chunk->kvs);
     evict_all(chunk->changes);
-  } else {
-    evict_all(std::get<kv::SnapshotDelta>(write).versions);
+  } else if (const auto* delta = std::get_if<kv::SnapshotDelta>(&write)) {
+    evict_all(delta->versions);
   }
 }
 
@@ -83,6 +89,16 @@ Incarnation Disk::next_incarnation() {
 void Disk::mark_rolled_back(const Disk& newer) {
   incarnation_ = newer.incarnation_;
   lost_incarnation_ = newer.incarnation_;
+}
+
+void Disk::set_log_aside(Incarnation lost, const raft::HardState& hard_state) {
+  incarnation_ = std::max(incarnation_, lost);
+  incarnations_.clear();
+  lost_incarnation_ = incarnation_;
+  damaged_incarnation_ = incarnation_;
+  hard_state_ = hard_state;
+  commit_ = {};
+  reset(snapshot_.position);
 }
 
 void Disk::record_incarnation(Incarnation incarnation) {
@@ -163,8 +179,10 @@ replica::RecoveredState Disk::recover() {
                              .base = base_,
                              .entries = {entries_.begin(), entries_.end()},
                              .peer_incarnations = peer_incarnations_,
+                             .lost_incarnation = damaged_incarnation_,
                              .integrity_record = integrity_record_,
-                             .commit = std::min(commit_, last_index())},
+                             .commit = std::min(commit_, last_index()),
+                             .damaged_incarnation = damaged_incarnation_},
           load_snapshot()};
 }
 

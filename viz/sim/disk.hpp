@@ -50,6 +50,9 @@ class Disk {
   // start still gets a higher incarnation (start number) than any on `newer`.
   void mark_rolled_back(const Disk& newer);
 
+  // Empties the log and records the loss, as store::log::repair() does.
+  void set_log_aside(Incarnation lost, const raft::HardState& hard_state);
+
   // Returns the number of the node's last start before this disk was restored from an old copy, or
   // 0 if it never was. The writes of that start are lost.
   Incarnation lost_incarnation() const { return lost_incarnation_; }
@@ -129,6 +132,12 @@ class Disk {
   // Forgets LogWrite::commit, which a store need not keep.
   void lose_commit_index() { commit_ = {}; }
 
+  // Forgets the snapshot, as a store does that replays its complete log instead of a damaged one.
+  void lose_snapshot() {
+    snapshot_ = {};
+    content_ = {};
+  }
+
  private:
   // Returns true if `position` is base() or matches a stored entry.
   bool in_log(const Position& position) const;
@@ -136,6 +145,9 @@ class Disk {
   void compact(const Position& to);
   void save(const kv::SnapshotDelta& delta);
   void save(const kv::SnapshotChunk& chunk);
+
+  void save(const kv::RestoredValues&) {}  // The model has no places of values.
+
   kv::Snapshot load_snapshot() const;
 
   struct StoredRecord {
@@ -175,6 +187,7 @@ class Disk {
   std::string integrity_record_;
   Index commit_;
   Incarnation lost_incarnation_;
+  Incarnation damaged_incarnation_;
   raft::HardState hard_state_;
   Position base_;
   std::deque<Entry> entries_;
@@ -198,6 +211,7 @@ class SimulatedCell final : public kv::ValueCell {
   }
 
   SharedBytes read(Reach reach) override;
+  void restore(SharedBytes bytes) override;
   std::unique_ptr<ValueCell> clone() const override;
 
   Damage damage() const override { return has_failed_ ? Damage::disk : Damage::none; }

@@ -18,6 +18,13 @@ constexpr Duration snapshot_retry_interval_min = std::chrono::seconds(1);
 constexpr Duration snapshot_retry_interval_max = std::chrono::seconds(16);
 constexpr Duration space_check_interval = std::chrono::milliseconds(500);
 
+bool is_repair(const kv::SnapshotWrite& write) {
+  if (const auto* chunk = std::get_if<kv::SnapshotChunk>(&write)) {
+    return chunk->is_rewrite || chunk->state_bytes > 0;
+  }
+  return std::holds_alternative<kv::RestoredValues>(write);
+}
+
 }  // namespace
 
 void Node::set_storage(std::unique_ptr<Storage> storage) {
@@ -188,10 +195,14 @@ void Node::begin_load(const kv::SharedValueLoad& load) {
 
 void Node::complete_load(const kv::SharedValueLoad& load) {
   --process_->loads;
-  const replica::ValuesLoaded loaded{
-      .load = load,
-      .has_failed =
-          rng_.chance(read_failure_ppm) || !std::ranges::all_of(load->values, &kv::Value::load)};
+  replica::ValuesLoaded loaded{.load = load, .has_failed = rng_.chance(read_failure_ppm)};
+  for (kv::Value& value : load->values) {
+    try {
+      loaded.has_failed |= !value.load();
+    } catch (const std::runtime_error&) {  // The real store throws instead.
+      loaded.has_failed = true;
+    }
+  }
   observer_.on_loaded(*this, loaded);
   step(loaded);
 }
@@ -222,6 +233,10 @@ void Node::complete_snapshot_write(std::uint64_t generation, Duration backoff) {
     return;
   }
   const WriteResult result = try_write(*process_->pending_snapshot_write);
+  if (result == WriteResult::no_space && is_repair(*process_->pending_snapshot_write)) {
+    process_->pending_snapshot_write.reset();
+    return step(replica::SnapshotWritten{.lacks_space = true});
+  }
   if (result == WriteResult::no_space) {
     scheduler_.after(backoff, [this, generation, backoff] {
       complete_snapshot_write(generation, std::min(2 * backoff, snapshot_retry_interval_max));

@@ -264,8 +264,8 @@ constexpr Text texts[] = {
     {Rule::nothing_to_force,
      &Facts::always,
      refusal,
-     "directory {directory} contains no node data; {force} requires the data directory of a former "
-     "member",
+     "directory {directory} contains no node data, or only a damaged log; {force} requires the "
+     "data directory of a former member",
      1},
     {Rule::await_log,
      &Facts::always,
@@ -325,6 +325,13 @@ constexpr Text texts[] = {
      "members were rolled back; {replace}; `graftd export` saves the lost writes from the old "
      "directory",
      exit_rejected},
+    // The caller appends the damage and its remedy to the next two.
+    {Rule::await_repair,
+     &Facts::always,
+     "data directory is damaged; waiting for the other members",
+     "this member repairs itself once the other voters have a quorum and a leader without it, so "
+     "start the other members. With fewer than three voters, that never happens. Until then: "},
+    {Rule::irreparable, &Facts::always, refusal, "", 1},
     {Rule::leave_forming, &Facts::always, "leaving an empty cluster to join another", leaving},
     {Rule::leave_duplicate, &Facts::always, "leaving an empty cluster to join another", leaving},
     {Rule::duplicate,

@@ -3,6 +3,7 @@
 #include "cmd/cli/logging/log.hpp"
 #include "cmd/node/cluster/formation_settings.hpp"
 #include "net/loop/clock.hpp"
+#include "store/log/repair.hpp"
 
 #include <chrono>
 #include <exception>
@@ -61,12 +62,32 @@ formation::View LocalMember::view() const {
 }
 
 void LocalMember::on_tick(const kv::StatusResponse& status) {
+  if (status.caught_up && !status.is_rolled_back && replica_.configuration_is_committed() &&
+      !has_removed_damaged_log_) {
+    remove_damaged_log();
+  }
   survey();
   // The configuration has other addresses if the node runs on an old copy of its data directory.
   if (status.caught_up && !shutdown_.in_progress() &&
       announced_at_ != replica_.configuration_index()) {
     announce_address();
   }
+}
+
+void LocalMember::remove_damaged_log() {
+  survey_task_.start_if_idle(
+      [this] {
+        try {
+          store::log::remove_damaged_files(formation_.directory());
+        } catch (const store::StoreError& error) {
+          logging::log_warning("data directory problem", {{"detail", error.what()}});
+        }
+        return true;
+      },
+      [this](bool /*is_done*/) {
+        has_removed_damaged_log_ = true;
+        survey();  // This task has taken its turn.
+      });
 }
 
 void LocalMember::on_link_rejected() {

@@ -73,6 +73,7 @@ class LocalMember {
   void survey();
   void decide(const SurveyResult& survey);
   void save_in_background(const formation::Record& record);
+  void remove_damaged_log();
   void dial_members();
 
   const Options& options_;
@@ -85,6 +86,7 @@ class LocalMember {
   StoredFormation& formation_;
   Configuration known_members_;
   Index announced_at_;  // The index of the configuration at the latest announcement.
+  bool has_removed_damaged_log_ = false;
   BackgroundTask survey_task_;
 };
 

@@ -12,6 +12,9 @@
 #include "net/loop/clock.hpp"
 #include "net/peers/network.hpp"
 #include "store/etcd/fence.hpp"
+#include "store/log/repair.hpp"
+#include "store/small_file.hpp"
+#include "store/state/recovery.hpp"
 #include "store/state/wipe.hpp"
 
 #include <boost/asio/io_context.hpp>
@@ -36,9 +39,12 @@ constexpr Duration survey_interval = std::chrono::milliseconds(100);
 constexpr Duration quiet_period = std::chrono::seconds(2);
 // Longer than the time for which LocalMember works on a join.
 constexpr Duration join_query_timeout = std::chrono::seconds(4);
+// A read error counts as damage only if it lasts this long.
+constexpr Duration read_error_patience = std::chrono::seconds(10);
+constexpr Duration read_retry_interval = std::chrono::seconds(1);
 
 Record read_record_for_start(const store::DataDirectory& directory) {
-  Record record = read_record(directory);
+  Record record = read_or_assume_record(directory);
   if (record.stage == Record::Stage::restoring) {
     throw StartupError(1,
                        fmt::format("directory {} contains a partial restore because graftd restore "
@@ -46,6 +52,27 @@ Record read_record_for_start(const store::DataDirectory& directory) {
                                    directory.path()));
   }
   return record;
+}
+
+// Why a store cannot be opened.
+struct Damage {
+  std::string message;  // Ends with the remedy.
+  bool may_pass = false;
+  std::optional<store::log::Remains> remains{};
+};
+
+formation::View view_of_remains(const store::DataDirectory& directory,
+                                const store::log::Remains& remains) {
+  const raft::Identity& identity = remains.owner.identity;
+  formation::View view = formation::view_of(identity, {remains.log, {}});
+  const auto members = store::state::read_members_file(directory, identity.storage_id);
+  if (members && members->metadata.configuration_index > view.configuration_index) {
+    view.configuration = members->metadata.configuration;
+    view.configuration_index = members->metadata.configuration_index;
+  }
+  view.has_data = true;
+  view.is_damaged = true;
+  return view;
 }
 
 // The state of open_store().
@@ -57,14 +84,7 @@ class Opener {
         machine_(stored_formation.machine()),
         directory_(stored_formation.directory()) {
     if (store::log::LogStore::exists(directory_)) {
-      open(listen_during([this] {
-        return store::state::open_stores(
-            directory_,
-            store::log::LogStore::open(
-                directory_, options_.id, next_incarnation(), loadable_log_bytes(options_)),
-            options_.replica.store_memory_max);
-      }));
-      claim();
+      load();
     }
     if (!view_.has_data) {
       read_etcd_directory();
@@ -79,14 +99,18 @@ class Opener {
                         {{"address", to_string(options_.join.front())}});
     }
     for (SurveyResult survey = take_survey();;) {
-      const auto [decision, explanation] = formation_.decide(view_, survey);
-      if (const std::optional<Record> record = formation_.take_changed_record()) {
-        write_record(formation_.directory(), *record);
+      auto [decision, explanation] = formation_.decide(view_, survey);
+      if (decision.rule == Rule::await_repair || decision.rule == Rule::irreparable) {
+        explanation.detail += damage_->message;
       }
+      save_record();
       tell_operator(decision, explanation);
       switch (decision.action()) {
         case Action::wait:
           pause(survey_interval);
+          if (damage_ && damage_->may_pass) {
+            load(read_retry_interval);
+          }
           survey = take_survey();
           break;
         case Action::run:
@@ -118,6 +142,9 @@ class Opener {
         case Action::force:
           force_new_cluster(survey.errors);
           break;
+        case Action::repair:
+          repair(decision.evidence);
+          break;
         case Action::restart:
           ensure(false, "only a running replica is restarted");
           break;
@@ -128,6 +155,75 @@ class Opener {
   }
 
  private:
+  // Sets either `stored_` or `damage_`. Retries a failed read for `patience`.
+  void load(Duration patience = read_error_patience) {
+    const Instant deadline = net::instant_now() + patience;
+    std::optional<store::log::LogStore> log = try_open_log();
+    while (damage_ && damage_->may_pass && net::instant_now() < deadline) {
+      logging::log_persistent_warning("data directory problem",
+                                      {{"detail", "retrying: " + damage_->message}});
+      pause(read_retry_interval);
+      log = try_open_log();
+    }
+    if (log) {
+      open(listen_during([&] {
+        return store::state::open_stores(
+            directory_, *std::move(log), options_.replica.store_memory_max);
+      }));
+      return claim();
+    }
+    const std::optional<store::log::Remains>& remains = damage_->remains;
+    if (!remains || remains->owner.identity.node != options_.id ||
+        remains->owner.identity.cluster.text.empty()) {
+      throw store::StoreError(damage_->message);
+    }
+    view_ = view_of_remains(directory_, *remains);
+  }
+
+  std::optional<store::log::LogStore> try_open_log() {
+    const std::uint64_t memory_max = loadable_log_bytes(options_);
+    damage_.reset();
+    try {
+      read_record(directory_);  // Throws if the record was only assumed.
+      return listen_during([&] {
+        return store::log::LogStore::open(directory_, options_.id, next_incarnation(), memory_max);
+      });
+    } catch (const store::UnreadableFileError& error) {
+      damage_ = Damage{.message = error.what(), .may_pass = true};
+    } catch (const store::DamagedFileError& error) {
+      damage_ = Damage{.message = error.what()};
+    }
+    damage_->remains =
+        listen_during([&] { return store::log::read_remains(directory_, memory_max); });
+    if (damage_->remains && damage_->remains->has_read_error) {
+      damage_->may_pass = true;
+    }
+    return std::nullopt;
+  }
+
+  // No earlier readmission may count for this loss. The member may have voted in the leader's term.
+  void repair(const formation::Report& leader) {
+    const Incarnation lost =
+        std::max(next_incarnation(), leader.configuration.find(options_.id)->min_incarnation);
+    store::log::repair(directory_, *damage_->remains, lost, {leader.last_term, leader.node});
+    write_record(directory_, machine_.record());
+    const std::string problem = damage_->message.substr(0, damage_->message.find(". "));
+    load();
+    if (stored_ && !stored_->recovered.damage) {
+      stored_->recovered.damage = {integrity::Fault::log_file, problem, true};
+    }
+  }
+
+  // A damaged record must not be overwritten before the loss is recorded.
+  void save_record() {
+    if (damage_) {
+      return;
+    }
+    if (const std::optional<Record> record = formation_.take_changed_record()) {
+      write_record(directory_, *record);
+    }
+  }
+
   [[noreturn]] void exit(const formation::Decision& decision, const Explanation& explanation) {
     if (machine_.record().stage == Record::Stage::discarding) {
       discard_store();
@@ -294,6 +390,10 @@ class Opener {
   }
 
   void report_lost_writes() {
+    if (view_.awaits_readmission) {
+      return logging::log_warning(
+          "replaced damaged files; not voting until readmitted as a learner");
+    }
     const Incarnation lost = stored_->recovered.lost_incarnation;
     const Member* self = view_.configuration.find(options_.id);
     if (lost == Incarnation{} || self == nullptr || self->min_incarnation > lost) {
@@ -320,6 +420,9 @@ class Opener {
 
   OpenedStore finish(const formation::Decision& decision) {
     report_lost_writes();
+    if (view_.awaits_readmission) {
+      stored_->stores.knows_users = false;  // The lost entries may have enabled authentication.
+    }
     require_reachable_listener();
     if (decision.rule == Rule::joined) {
       const formation::Report& cluster = decision.evidence;
@@ -372,7 +475,16 @@ class Opener {
         damage && damage->fault == integrity::Fault::unreadable) {
       throw store::DamagedStateError(damage->description);
     }
+    if (store::log::keep_damaged_files(directory_)) {
+      logging::log_warning(
+          "data directory problem",
+          {{"detail",
+            "the repair of this member's log was unfinished, so the new cluster may lack writes "
+            "that this member had acknowledged; the damaged log remains in " +
+                directory_.path_of("raft*.kept")}});
+    }
     stored_->recovered.lost_incarnation = {};
+    stored_->recovered.damaged_incarnation = {};
     stored_->recovered.integrity_record.clear();
     const ClusterId old_cluster = view_.cluster;
     Member self = make_own_member(options_, view_.storage_id);
@@ -433,6 +545,7 @@ class Opener {
   formation::Formation& machine_;
   store::DataDirectory& directory_;
   std::optional<OpenedStore> stored_;
+  std::optional<Damage> damage_;
   formation::View view_;
   std::optional<EtcdDirectory> etcd_directory_;
   EtcdDirectory::Contents etcd_;
@@ -451,8 +564,12 @@ Record read_record(const store::DataDirectory& directory) {
   constexpr std::size_t bytes_max = std::size_t{1} << 20;
   const std::optional<std::string> bytes = directory.read(record_file, bytes_max);
   const std::optional<Record> record = bytes ? formation::decode_record(*bytes) : Record{};
+  if (!record && store::ends_with_checksum(*bytes)) {
+    store::throw_unknown_format(directory, record_file);
+  }
   if (!record) {
-    throw store::StoreError(directory.path_of(record_file) + " is damaged" + store::damage_advice);
+    throw store::DamagedFileError(directory.path_of(record_file) + " is damaged" +
+                                  store::damage_advice);
   }
   // A copy of only etcd's part of the directory has the fence and no record.
   const bool has_had_store = record->stage == Record::Stage::restored ||
@@ -460,6 +577,19 @@ Record read_record(const store::DataDirectory& directory) {
   return has_had_store && !store::log::LogStore::exists(directory)
              ? Record{.has_seen_cluster = true}
              : *record;
+}
+
+Record read_or_assume_record(const store::DataDirectory& directory) {
+  try {
+    return read_record(directory);
+  } catch (const store::UnreadableFileError&) {
+    throw;  // If the error passed, the node would run with the wrong record.
+  } catch (const store::DamagedFileError&) {
+    if (!store::log::LogStore::exists(directory)) {
+      throw;
+    }
+    return {.has_seen_cluster = true};
+  }
 }
 
 void write_record(store::DataDirectory& directory, const Record& record) {

@@ -25,6 +25,9 @@ constexpr const char* record_file = "formation";
 // Returns the default record for a new directory. If the directory has lost its store, the record
 // keeps the node from starting over without data. Throws store::StoreError if the file is damaged.
 formation::Record read_record(const store::DataDirectory& directory);
+// Like read_record(), but returns the record of an ordinary member if the file is damaged and there
+// is a log. open_store() then waits until the cluster confirms that.
+formation::Record read_or_assume_record(const store::DataDirectory& directory);
 // Durably stores `record`. Throws store::StoreError.
 void write_record(store::DataDirectory& directory, const formation::Record& record);
 

@@ -132,8 +132,8 @@ struct Options {
   std::uint64_t disk_quota_bytes = 0;  // As in Member.
   // The time without events after which an etcd watch with progress_notify gets a notification.
   Duration watch_progress_interval = std::chrono::seconds(10);
-  // The least time between the starts of two passes of the Scrubber.
-  Duration scrub_interval = std::chrono::seconds(30);
+  // The time between the starts of two passes of the Scrubber, if a flag shortens it.
+  Duration scrub_interval = Duration::max();
   int etcd_txn_ops_max = 128;  // Set it with set_etcd_txn_ops_max().
 
   // TLS is configured either by certs_directory (-certs), for both ports, or by separate files from

@@ -156,6 +156,9 @@ auth::RequiredPermission permission_for(const http::Request& request,
   if (auth_service.rules().anyone_may_read_metrics && request.path == "/metrics") {
     return auth::RequiredPermission::none;
   }
+  if (request.path == "/chaos/damage") {
+    return auth::RequiredPermission::admin;  // It destroys data, and tells which keys exist.
+  }
   return rest::is_chaos_path(request.path) ? auth::RequiredPermission::chaos
                                            : rest::required_permission_for(request);
 }

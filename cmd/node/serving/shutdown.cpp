@@ -25,6 +25,9 @@ Shutdown::Shutdown(Components components, SubmitFunction submit, Duration electi
       write_timer_(components.loop) {}
 
 void Shutdown::stop_gracefully() {
+  if (in_progress()) {
+    return stop(0);
+  }
   submit_(kv::StatusRequest{}, Instant::max(), [this](const replica::ClientResponse& response) {
     if (std::get<kv::StatusResponse>(response.body).role != RaftRole::leader) {
       return stop(0);
@@ -36,12 +39,16 @@ void Shutdown::stop_gracefully() {
 }
 
 void Shutdown::stop(int exit_code) {
-  if (in_progress()) {
+  if (state_ == State::exiting) {
     return;
   }
+  const bool is_draining = in_progress();
   state_ = State::exiting;
   exit_code_ = exit_code;
   components_.systemd.notify_stopping();
+  if (is_draining) {
+    return;
+  }
   if (exit_code == 0) {
     components_.peers.call(&peers::Network::announce_shutdown);
   }

@@ -18,7 +18,7 @@ namespace graftd::node {
 // Stops a running node in order: lets the requests in progress finish, emits the last events,
 // closes the peer connections and stops the event loop. Each wait has a time limit.
 //
-// The first stop decides the exit code; later calls do nothing. Use it only on the loop's thread.
+// The first stop decides the exit code, and overrides a restart. Use it only on the loop's thread.
 class Shutdown {
  public:
   // The components to stop. They must outlive this object.
@@ -53,7 +53,7 @@ class Shutdown {
   // with which stop_gracefully() begins.
   bool in_progress() const { return state_ != State::running; }
 
-  // Returns the code passed to the first stop(), or nullopt after stop_for_restart().
+  // Returns the code passed to the first stop(), or nullopt after only stop_for_restart().
   std::optional<int> exit_code() const {
     return state_ == State::restarting ? std::nullopt : std::optional(exit_code_);
   }

@@ -7,8 +7,25 @@
 #include "store/values/file_cell.hpp"
 
 #include <filesystem>
+#include <thread>
 
 namespace graftd::node {
+namespace {
+
+// A read error may pass, and the state that a backup keeps may be about to be replaced.
+void load_patiently(std::span<kv::Value> values) {
+  constexpr int retries = 10;
+  for (int retry = 0; retry < retries; ++retry) {
+    try {
+      return store::values::load_all(values);
+    } catch (const store::values::DamagedValueError&) {
+      std::this_thread::sleep_for(std::chrono::seconds(1));
+    }
+  }
+  store::values::load_all(values);
+}
+
+}  // namespace
 
 void write_backup(const kv::StateMachine& data,
                   const ClusterId& cluster,
@@ -25,7 +42,7 @@ void write_backup(const kv::StateMachine& data,
   store::etcd::SnapshotWriter writer(std::move(manifest));
   const auto flush = [&] {
     for (auto values = writer.missing_values(); !values.empty(); values = writer.missing_values()) {
-      store::values::load_all(values);
+      load_patiently(values);
       writer.add_values(values);
       write(writer.take_output());
     }

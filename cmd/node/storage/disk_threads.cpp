@@ -49,6 +49,15 @@ void verify_all(const std::vector<kv::Value>& values) {
   }
 }
 
+// The earlier chunks of a transfer hold the space, and only its end frees them. A repair must not
+// keep the saves from the disk, because a compaction frees space only once it is saved.
+bool can_be_given_up(const kv::SnapshotWrite& write) {
+  if (const auto* chunk = std::get_if<kv::SnapshotChunk>(&write)) {
+    return !chunk->first || chunk->state_bytes > 0;
+  }
+  return std::holds_alternative<kv::RestoredValues>(write);
+}
+
 int count_log_files(const std::string& directory) {
   const auto exists = [&](const char* name) {
     return access((directory + name).c_str(), F_OK) == 0;
@@ -262,9 +271,7 @@ void SnapshotWriterThread::write_and_report(const kv::SnapshotWrite& write) {
       done_({std::chrono::duration_cast<Duration>(elapsed), *bytes});
       return;
     }
-    // The earlier chunks hold the space, and only the end of their transfer frees it.
-    if (const auto* chunk = std::get_if<kv::SnapshotChunk>(&write);
-        chunk != nullptr && !chunk->first && backoff > snapshot_backoff_min) {
+    if (can_be_given_up(write) && backoff > snapshot_backoff_min) {
       return done_({.lacks_space = true});
     }
     try {

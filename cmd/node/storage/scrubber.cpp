@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::uint64_t scrub_step_bytes = 256 << 10;
 
-// A small store is verified quickly. A larger one is always being verified, so that must be cheap.
+// A small store is verified quickly. A larger one takes hours, so its steps must be rare.
 // Its files can be three times as large, and a pass must still end within a day.
 Duration scrub_step_interval(std::uint64_t store_bytes) {
   using namespace std::chrono_literals;
@@ -21,20 +21,25 @@ Duration scrub_step_interval(std::uint64_t store_bytes) {
 
 }  // namespace
 
+Duration scrub_period(std::uint64_t store_bytes) {
+  constexpr std::uint64_t bytes_per_hour = 128 << 20;
+  return std::chrono::hours(std::clamp<std::uint64_t>(store_bytes / bytes_per_hour, 1, 24));
+}
+
 Scrubber::Scrubber(boost::asio::io_context& loop,
-                   Duration period,
+                   Duration period_max,
                    std::vector<Step> steps,
                    std::function<void(WallInstant)> on_finished)
-    : timer_(loop), period_(period), on_finished_(std::move(on_finished)) {
+    : timer_(loop), period_max_(period_max), on_finished_(std::move(on_finished)) {
   for (Step& step : steps) {
     parts_.push_back({std::move(step)});
   }
   schedule();
 }
 
-void Scrubber::hurry() {
+void Scrubber::hurry(Duration period) {
   for (Part& part : parts_) {
-    part.next_pass = {};
+    part.period_max = std::min(part.period_max, period);
   }
 }
 
@@ -49,10 +54,12 @@ void Scrubber::schedule() {
 }
 
 void Scrubber::run_step(Part& part) {
-  if (const Timestamps now = net::timestamps_now();
-      part.started_at == WallInstant{} && now.mono >= part.next_pass) {
+  const Timestamps now = net::timestamps_now();
+  const Duration period = std::min(part.period_max, scrub_period(store_bytes_));
+  if (part.started_at == WallInstant{} && now.mono >= part.latest_start + period) {
     part.started_at = now.wall;
-    part.next_pass = now.mono + period_;
+    part.latest_start = now.mono;
+    part.period_max = period_max_;
   }
   if (part.started_at == WallInstant{} || part.is_busy) {
     return;

@@ -49,6 +49,9 @@ class ValueCell {
   // With Reach::disk, an implementation may throw instead.
   virtual SharedBytes read(Reach reach) = 0;
   virtual Damage damage() const = 0;
+  // Keeps `bytes` in memory until they are saved again, because the disk has lost them. Requires:
+  // they match `size` and `hash`.
+  virtual void restore(SharedBytes bytes) = 0;
   // Returns a cell with the same place, which can be moved separately.
   virtual std::unique_ptr<ValueCell> clone() const = 0;
 

@@ -40,7 +40,8 @@ struct ClientRequest {
 struct SnapshotWritten {
   Duration elapsed{};       // How long the write took. Only reported in events.
   std::uint64_t bytes = 0;  // The size of the write. Only reported in events.
-  // Nothing was written, because the disk is full. Only a chunk other than the first may end so.
+  // Nothing was written, because the disk is full. Only a write that can be given up may end so:
+  // that of a repair, or a chunk other than the first.
   bool lacks_space = false;
   // Nothing was written because of the damage that a preceding DamageFound has reported.
   bool has_failed = false;
@@ -51,6 +52,12 @@ struct SnapshotWritten {
 struct ValuesLoaded {
   kv::SharedValueLoad load;
   bool has_failed = false;
+};
+
+// The input into which the Loop turns a failed load. The replica tries to fetch the values, and
+// later returns the load in Effects::loads or in Effects::abandoned_loads.
+struct LoadFailed {
+  kv::SharedValueLoad load;
 };
 
 // The input that reports damage which a disk thread has found. With Fault::values, the cells of
@@ -91,6 +98,7 @@ using Input = std::variant<Tick,
                            raft::Persisted,
                            SnapshotWritten,
                            ValuesLoaded,
+                           LoadFailed,
                            DamageFound,
                            ScrubFinished,
                            DiskSpaceChange,
@@ -142,7 +150,9 @@ struct Effects : raft::Effects {
   std::optional<kv::SnapshotWrite> snapshot_write;
   // Each needs no log write, and ends with a ValuesLoaded, in any order.
   std::vector<kv::SharedValueLoad> loads;
-  // An outvoted state to keep as a backup. It takes the place of a snapshot write, and ends with a
+  // Each ends with a failed ValuesLoaded at once, because no member has supplied one of its values.
+  std::vector<kv::SharedValueLoad> abandoned_loads;
+  // A disputed state to keep as a backup. It takes the place of a snapshot write, and ends with a
   // SnapshotWritten even if it fails.
   std::shared_ptr<const kv::Snapshot> backup;
   // After the log write, the owner must replace the replica with one that it loads from the disk.
@@ -150,7 +160,7 @@ struct Effects : raft::Effects {
 
   bool empty() const {
     return raft::Effects::empty() && responses.empty() && !snapshot_write && loads.empty() &&
-           !backup && !must_reload;
+           abandoned_loads.empty() && !backup && !must_reload;
   }
 };
 

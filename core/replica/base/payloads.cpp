@@ -26,6 +26,9 @@ ForwardedResponse read_forwarded_response(ByteReader& in) {
   return forwarded;
 }
 
+// What follows the changes of a chunk. Only version 3 of the peer protocol knows the last one.
+enum class ChunkTrailer : std::uint8_t { none, metadata, state_bytes };
+
 ChunkPayload read_chunk(ByteReader& in) {
   ChunkPayload chunk;
   chunk.records.resize(in.list_size(2));
@@ -42,11 +45,43 @@ ChunkPayload read_chunk(ByteReader& in) {
     const kv::VersionHeader header = kv::read_version_header(in);
     change = header.with_value(header.deleted ? std::string_view() : in.text());
   }
-  if (in.boolean()) {
+  const auto trailer = static_cast<ChunkTrailer>(in.byte());
+  if (trailer == ChunkTrailer::metadata) {
     chunk.metadata = kv::read_snapshot_metadata(in);
     chunk.history_digest = {in.remaining() > 0 ? in.fixed64() : 0};
+  } else if (trailer == ChunkTrailer::state_bytes) {
+    chunk.state_bytes = in.varint();
+  } else if (trailer != ChunkTrailer::none) {
+    in.fail();
   }
   return chunk;
+}
+
+std::size_t read_value_count(ByteReader& in) {
+  const std::uint64_t count = in.varint();
+  if (count > WantedValues::count_max) {
+    in.fail();
+    return 0;
+  }
+  return count;
+}
+
+WantedValues read_wanted_values(ByteReader& in) {
+  WantedValues wanted{in.varint()};
+  wanted.names.resize(read_value_count(in));
+  for (kv::ValueName& name : wanted.names) {
+    name = {in.text(), {in.varint()}, in.varint(), {in.fixed64()}};
+  }
+  return wanted;
+}
+
+SuppliedValues read_supplied_values(ByteReader& in) {
+  SuppliedValues supplied{in.varint(), {in.varint()}};
+  supplied.values.resize(read_value_count(in));
+  for (SharedBytes& value : supplied.values) {
+    value = in.text();
+  }
+  return supplied;
 }
 
 // Returns the result of `read`, or nullopt unless it consumes exactly `data` without an error.
@@ -119,13 +154,44 @@ void set_chunk(raft::InstallSnapshotRequest& request, const ChunkPayload& chunk)
       out.text(change.versioned.value.view());
     }
   }
-  out.boolean(chunk.metadata.has_value());
   if (chunk.metadata) {
+    out.byte(static_cast<std::uint8_t>(ChunkTrailer::metadata));
     kv::write_snapshot_metadata(out, *chunk.metadata);
     if (chunk.history_digest != Digest{}) {
       out.fixed64(chunk.history_digest.value);
     }
+  } else if (chunk.state_bytes > 0) {
+    out.byte(static_cast<std::uint8_t>(ChunkTrailer::state_bytes));
+    out.varint(chunk.state_bytes);
+  } else {
+    out.byte(static_cast<std::uint8_t>(ChunkTrailer::none));
   }
+}
+
+std::string encode_values(const WantedValues& wanted) {
+  std::string data;
+  ByteWriter out(data);
+  out.varint(wanted.id);
+  out.varint(wanted.names.size());
+  for (const kv::ValueName& name : wanted.names) {
+    out.text(name.key);
+    out.varint(name.revision.value);
+    out.varint(name.size);
+    out.fixed64(name.hash.value);
+  }
+  return data;
+}
+
+std::string encode_values(const SuppliedValues& supplied) {
+  std::string data;
+  ByteWriter out(data);
+  out.varint(supplied.id);
+  out.varint(supplied.applied.value);
+  out.varint(supplied.values.size());
+  for (const SharedBytes& value : supplied.values) {
+    out.text(value);
+  }
+  return data;
 }
 
 std::optional<MessagePayload> decode_payload(const raft::MessageBody& body) {
@@ -137,6 +203,12 @@ std::optional<MessagePayload> decode_payload(const raft::MessageBody& body) {
   }
   if (const auto* check = std::get_if<raft::StateCheck>(&body)) {
     return decode_exactly(check->data, integrity::read_check);
+  }
+  if (const auto* request = std::get_if<raft::ValueRequest>(&body)) {
+    return decode_exactly(request->data, read_wanted_values);
+  }
+  if (const auto* reply = std::get_if<raft::ValueReply>(&body)) {
+    return decode_exactly(reply->data, read_supplied_values);
   }
   if (const auto* install = std::get_if<raft::InstallSnapshotRequest>(&body)) {
     return decode_exactly(install->data, [install](ByteReader& in) {

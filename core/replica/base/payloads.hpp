@@ -2,6 +2,7 @@
 
 #include "core/integrity/comparison.hpp"
 #include "core/kv/auth_guard.hpp"
+#include "core/kv/damaged_values.hpp"
 #include "core/kv/request.hpp"
 #include "core/kv/snapshot.hpp"
 #include "core/raft/message.hpp"
@@ -39,7 +40,27 @@ struct ChunkPayload {
   std::optional<kv::SnapshotMetadata> metadata{};  // Present in the last chunk only.
   std::vector<kv::KeyVersion> changes{};  // The next part of the history; loaded after `kvs`.
   Digest history_digest{};                // Sent with the metadata.
+  std::uint64_t state_bytes = 0;          // See kv::SnapshotChunk. Only sent without the metadata.
 };
+
+// The decoded payload of a raft::ValueRequest.
+struct WantedValues {
+  static constexpr std::size_t count_max = 512;
+
+  std::uint64_t id = 0;
+  std::vector<kv::ValueName> names{};
+};
+
+// The decoded payload of a raft::ValueReply.
+struct SuppliedValues {
+  std::uint64_t id = 0;               // That of the request.
+  Index applied{};                    // The last entry that the sender has applied.
+  std::vector<SharedBytes> values{};  // One for each name; empty if the sender lacks it.
+};
+
+// Encode the `data` of these two messages.
+std::string encode_values(const WantedValues& wanted);
+std::string encode_values(const SuppliedValues& supplied);
 
 // Encodes `request` as the `data` of a raft::ForwardRequest. `guard` lets the leader check that the
 // request's authorization still holds; nullopt skips that check. Status requests and watches must
@@ -57,8 +78,13 @@ void set_chunk(raft::InstallSnapshotRequest& request, const ChunkPayload& chunk)
 
 // The decoded `data` field of a peer message: a forwarded request, its response or a snapshot
 // chunk. It is monostate for the kinds of messages that have no such field.
-using MessagePayload =
-    std::variant<std::monostate, GuardedRequest, ForwardedResponse, ChunkPayload, integrity::Check>;
+using MessagePayload = std::variant<std::monostate,
+                                    GuardedRequest,
+                                    ForwardedResponse,
+                                    ChunkPayload,
+                                    integrity::Check,
+                                    WantedValues,
+                                    SuppliedValues>;
 
 // Decodes the untrusted `data` field of a peer message; the result is monostate if the message has
 // none. Returns nullopt if the data is malformed or contradicts the fields that describe it.

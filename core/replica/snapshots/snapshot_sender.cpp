@@ -1,6 +1,7 @@
 #include "core/replica/snapshots/snapshot_sender.hpp"
 
 #include "core/kv/snapshot.hpp"
+#include "core/replica/repair/value_fetcher.hpp"
 #include "core/replica/snapshots/snapshot_manager.hpp"
 
 #include <algorithm>
@@ -21,6 +22,8 @@ constexpr int extensions_max = 8;
 constexpr std::size_t in_flight_bytes_max = 8 << 20;
 // The window shrinks if a chunk takes longer than this, because all other messages wait behind it.
 constexpr Duration chunk_delay_max = std::chrono::seconds(2);
+// The receiver of a snapshot of this size first checks that it has room.
+constexpr std::uint64_t announced_bytes_min = 1 << 20;
 // The longest delay after a failed transfer, in election timeouts.
 constexpr int backoff_timeouts_max = 64;
 
@@ -243,6 +246,11 @@ void SnapshotSender::send_new_chunk(StepContext& ctx, const NodeId& peer, Transf
       .transfer_id = transfer.id,
       .chunk = transfer.acknowledged + transfer.unacknowledged.size(),
       .position = transfer.metadata.position};
+  const std::uint64_t state_bytes = estimate_stored_bytes(state_.store());
+  if (request.chunk == 0 && state_bytes >= announced_bytes_min &&
+      supports_value_repair(raft_, peer)) {
+    transfer.next.state_bytes = state_bytes;
+  }
   set_chunk(request, std::exchange(transfer.next, {}));
   transfer.unacknowledged.push_back({std::move(request), ctx.now.mono});
   send_chunk(ctx, peer, transfer, transfer.unacknowledged.back());

@@ -30,6 +30,8 @@ std::vector<MessageBody> sample_bodies() {
       WriteInProgress{.waited = Duration(700'000), .round = 3},
       ReadIndexRequest{300},
       ReadIndexReply{{4}, 300, {7}},
+      ValueRequest{"names"},
+      ValueReply{"values"},
       ForwardRequest{Duration(1000), std::string("\xff\0", 2)},
       ForwardRequest{Duration(-5), ""},
       ForwardReply{{{2}, 9}, {7}, "response"},

@@ -30,6 +30,12 @@ raft::MessageBody make_body(const ChunkPayload& chunk) {
 }
 
 std::string& payload_data(raft::MessageBody& body) {
+  if (auto* wanted = std::get_if<raft::ValueRequest>(&body)) {
+    return wanted->data;
+  }
+  if (auto* supplied = std::get_if<raft::ValueReply>(&body)) {
+    return supplied->data;
+  }
   if (auto* forward = std::get_if<raft::ForwardRequest>(&body)) {
     return forward->data;
   }
@@ -89,6 +95,9 @@ std::vector<raft::MessageBody> sample_payloads() {
       make_body(kv::MembersResponse{{{{"n1"}, member, true, true, {7}, 3, -1}}}),
       make_body(kv::Error{kv::ErrorCode::busy, "later"}),
       make_body(kv::UnknownOutcome{"who knows"}),
+      make_body(ChunkPayload{.state_bytes = 300}),
+      raft::ValueRequest{encode_values(WantedValues{7, {{"key", {5}, 600, {9}}}})},
+      raft::ValueReply{encode_values(SuppliedValues{7, {8}, {"value", SharedBytes()}})},
   };
 }
 
@@ -99,6 +108,12 @@ raft::MessageBody reencode(const MessagePayload& payload) {
           [](const GuardedRequest& guarded) { return make_body(guarded.request, guarded.guard); },
           [](const ForwardedResponse& reply) { return make_body(reply.response); },
           [](const ChunkPayload& chunk) { return make_body(chunk); },
+          [](const WantedValues& wanted) {
+            return raft::MessageBody(raft::ValueRequest{encode_values(wanted)});
+          },
+          [](const SuppliedValues& supplied) {
+            return raft::MessageBody(raft::ValueReply{encode_values(supplied)});
+          },
           [](const integrity::Check& check) {
             return raft::MessageBody(raft::StateCheck{encode_check(check)});
           },

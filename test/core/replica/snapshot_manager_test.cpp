@@ -1,5 +1,6 @@
 #include "core/replica/snapshots/snapshot_manager.hpp"
 
+#include "core/replica/snapshots/snapshot_receiver.hpp"
 #include "test/core/replica/member_fixture.hpp"
 
 #include <doctest/doctest.h>
@@ -23,7 +24,7 @@ struct SnapshotManagerFixture : MemberFixture {
                                         store.revisions()};
     const raft::InstallSnapshotRequest request{
         .transfer_id = 1, .chunk = chunk, .position = metadata.position};
-    snapshots.on_snapshot_request(
+    receiver.on_snapshot_request(
         ctx, receive({2}, request), request, {.kvs = {kv}, .metadata = metadata});
   }
 
@@ -33,7 +34,7 @@ struct SnapshotManagerFixture : MemberFixture {
                                                .chunk = chunk,
                                                .position = {{9}, {2}, {5}},
                                                .acknowledged = acknowledged};
-    snapshots.on_snapshot_request(
+    receiver.on_snapshot_request(
         ctx, receive({2}, request), request, {.kvs = {{"k" + std::to_string(chunk), {"v", {1}}}}});
   }
 
@@ -41,11 +42,25 @@ struct SnapshotManagerFixture : MemberFixture {
     return std::get<raft::InstallSnapshotReply>(out.messages_after_persist.back().body).next_chunk;
   }
 
-  void finish_write() {
-    snapshots.on_snapshot_written(ctx, {}, [&] { restored = true; });
+  void advance() {
+    receiver.advance(ctx);
+    if (!receiver.is_receiving()) {
+      disk.discard_chunks(ctx);
+    }
+    snapshots.save_if_due(ctx);
+    snapshots.compact_log(ctx, std::nullopt);
   }
 
-  SnapshotManager snapshots{identity.node, options, raft, state, monitor, recorder, start_time};
+  void finish_write() {
+    disk.on_written(ctx, {});
+    receiver.advance(ctx);
+  }
+
+  SnapshotDisk disk;
+  SnapshotManager snapshots{
+      identity.node, options, raft, state, monitor, recorder, disk, start_time};
+  SnapshotReceiver receiver{
+      options, raft, state, monitor, recorder, disk, [this](StepContext&) { restored = true; }};
   bool restored = false;
 };
 
@@ -55,13 +70,13 @@ TEST_CASE_FIXTURE(SnapshotManagerFixture,
                   "S11: one save runs at a time, and Raft learns of it when it is durable") {
   elect();
   options.snapshot_bytes_max = 1;
-  snapshots.advance(ctx, std::nullopt);
+  advance();
   CHECK_FALSE(out.snapshot_write);
   snapshots.on_applied(raft.log().at({2}));
-  snapshots.advance(ctx, std::nullopt);
+  advance();
   CHECK(std::exchange(out.snapshot_write, std::nullopt).has_value());
   snapshots.on_applied(raft.log().at({2}));
-  snapshots.advance(ctx, std::nullopt);
+  advance();
   CHECK_FALSE(out.snapshot_write);
   CHECK(raft.snapshot_position().index == Index{});
   finish_write();
@@ -103,7 +118,7 @@ TEST_CASE_FIXTURE(SnapshotManagerFixture,
                   "S13: an unexpected or corrupt chunk restarts the transfer") {
   SUBCASE("not the first chunk") { receive_snapshot(3); }
   SUBCASE("wrong digest") { receive_snapshot(0, true); }
-  CHECK_FALSE(snapshots.is_receiving());
+  CHECK_FALSE(receiver.is_receiving());
   CHECK_FALSE(out.snapshot_write);
   CHECK(std::get<raft::InstallSnapshotReply>(out.messages_after_persist.at(0).body).next_chunk ==
         0);
@@ -114,12 +129,12 @@ TEST_CASE_FIXTURE(SnapshotManagerFixture, "the chunks of an abandoned transfer a
   finish_write();
   out.snapshot_write.reset();
   receive({3}, raft::AppendRequest{});
-  snapshots.advance(ctx, std::nullopt);
+  advance();
   const auto write = std::get<kv::SnapshotChunk>(std::exchange(out.snapshot_write, {}).value());
   CHECK(write.first);
   CHECK(write.kvs.empty());
   finish_write();
-  snapshots.advance(ctx, std::nullopt);
+  advance();
   CHECK_FALSE(out.snapshot_write);
 }
 

@@ -10,6 +10,7 @@ import http.client
 import os
 import pathlib
 import random
+import shutil
 import statistics
 import subprocess
 import threading
@@ -54,12 +55,13 @@ def client_status(member):
 
 
 class DamageTest(unittest.TestCase):
-    def form(self, size=3, period="200ms", **environment):
+    def form(self, size=3, period="200ms", prepare=lambda member: None, **environment):
         """Returns the members, the leader first. They have saved PAIRS, and have compacted their logs."""
         self.cluster = self.enterContext(SwapCluster(size, ["--corrupt-check-time=" + period]))
         for member in self.cluster.members:
             member.environment.update({"GRAFTD_SNAPSHOT_THRESHOLD": "1", "GRAFTD_SNAPSHOT_INTERVAL": "50ms",
                                        "GRAFTD_TRAILING_LOGS": "1", **environment})
+            prepare(member)
         first = self.cluster.run(GRAFTD)
         for key, value in [(b"v/small", b"an old value"), *PAIRS.items(), (b"last", b"")]:
             first.put(key, value)
@@ -85,6 +87,9 @@ class DamageTest(unittest.TestCase):
         self.cluster.run(GRAFTD, member)
         wait_until("a scrub", lambda: "scrubbed_age_us" in report(member))
         self.assert_repaired(member, repairs)
+
+    def assert_stayed_in_service(self, member):
+        self.assertNotRegex(member.last_log(), "not serving clients|reloading the state|staying out of service")
 
     def assert_out_of_service(self, member):
         self.assertEqual([probe(member, path) for path in ("/readyz", "/health", "/livez")], [503, 503, 200])
@@ -152,7 +157,8 @@ class OnlyCopy(DamageTest):
                                ("kv/txn", {"compare": compare}), ("kv/range", {"key": key}),
                                ("kv/put", {"key": key, "ignore_value": True}), ("maintenance/hashkv", {}),
                                ("kv/put", {"key": key, "prev_kv": True}), ("maintenance/snapshot", {})):
-                self.assertRegex(post(member, path, **body).body, key + b".*overwrite or delete these keys")
+                named = b"its log names" if path == "maintenance/hashkv" else key  # A hash needs no right to read.
+                self.assertRegex(post(member, path, **body).body, named + b".*overwrite or delete these keys")
             self.assertEqual(resume_watch(member, 3), [])
             member.put(b"last")
             self.assertTrue(decoded(member.call("kv/range", key=b"v/other")["kvs"])[0][1] == LARGE[::-1])
@@ -171,18 +177,18 @@ class OnlyCopy(DamageTest):
         self.assert_repaired_on_disk(member)
         member.save()
 
-    def test_a_leader_ends_its_streams_hands_over_and_is_repaired(self):
-        leader, second, third = self.form()
-        # Without the third voter, only an earlier comparison can vouch for the second one's state.
-        wait_until("a comparison", lambda: "agreed_age_us" in report(second))
+    def test_a_leader_fetches_a_value_and_keeps_its_streams_and_its_term(self):
+        leader, _, third = self.form()
+        term = status(leader)["term"]
         third.kill()
         stream = Client(leader).watch(0)
         next(stream)
         flip_in_files(files(leader, "values-*"), LARGE)
-        self.assertRaises(ConnectionError, next, stream)
         self.assert_repaired(leader)
-        self.assertEqual(status(leader)["role"], "follower")
-        self.assertRegex(leader.wait_log("repaired this member"), "v/large.*values-000001 at offset 0")
+        leader.put(b"last")
+        self.assertIn("events", next(stream))
+        self.assertEqual(status(leader)["term"], term)
+        self.assertRegex(leader.wait_log("repaired this member"), "v/large.*values-000001")
         self.assertRegex(client_status(leader).stdout, r"(?s)data-repaired.*v/large")
         self.assert_repaired_on_disk(leader)
 
@@ -225,16 +231,16 @@ class OnlyCopy(DamageTest):
 
     def test_a_member_that_keeps_failing_stays_out_until_its_restart(self):
         _, member, _ = self.form(3, "30s", GRAFTD_CHAOS="true")
-        for repairs in range(6):
+        # Only the small value is in memory. A value that is fetched does not count.
+        for repairs, key in enumerate(["v/small"] * 5 + ["v/large", "v/small"]):
             if repairs > 0:
                 self.assert_repaired(member, repairs)
-            self.assertIn("flipped a bit", run("chaos", "damage", "v/small" if repairs < 4 else "v/large",
-                                               "-on", f"node:127.0.0.1:{member.http_port}").stdout)
+            self.assertIn("flipped a bit", run("chaos", "damage", key, "-on", f"node:{member.client_address}").stdout)
         self.assertIn("restart the member", member.wait_log("staying out of service"))
         self.assert_out_of_service(member)
         member.terminate()
         self.cluster.run(GRAFTD, member)
-        self.assert_repaired(member, 6)
+        self.assert_repaired(member, 7)
 
 
 class Divergence(DamageTest):
@@ -252,6 +258,68 @@ class Divergence(DamageTest):
         self.cluster.run(GRAFTD, third)
         self.assertIn("its history differed", wrong.wait_log("state differs from the majority"))
         self.assert_repaired_on_disk(wrong)
+        self.assertEqual(wrong.history(), right.history())
+        self.assertIn(b"an odd value", files(wrong, "outvoted.backup")[0].read_bytes())
+
+    def dispute(self):
+        """Returns a wrong member that has restarted alone, its opponent, and a voter that is too far behind."""
+        wrong, right, behind = self.form()
+        behind.kill()
+        for _ in range(5):
+            wrong.put(b"last")
+            wait_saved(wrong)
+            wait_saved(right)
+        self.cluster.stop()
+        falsify_history(wrong.data_file("state.db"), b"an old value", b"an odd value")
+        self.cluster.run(GRAFTD, wrong, right)
+        for member in (wrong, right):
+            member.wait_log("no majority decides")
+        self.cluster.stop()
+        wrong.start_as(GRAFTD)
+        self.wait_for(wrong, "the remembered dispute", lambda: report(wrong).get("disputed_with") == right.name)
+        return wrong, right, behind
+
+    def test_a_disputed_state_does_not_spread_after_a_restart(self):
+        wrong, right, behind = self.dispute()
+        behind.start_as(GRAFTD)
+        wait_until("the election", lambda: status(wrong)["role"] == "leader")
+        time.sleep(3)
+        self.assertNotIn("received snapshot", behind.last_log())
+
+        wrong.kill()
+        files(wrong, "state.db")[0].unlink()
+        self.cluster.run(GRAFTD, wrong, right)
+        for member in (wrong, right, behind):
+            self.assertIn((b"v/small", b"an old value"), decoded([member.history()[1][0]["kv"]]))
+            wait_until("the end of the dispute", lambda: "disputed_with" not in report(member))
+
+    def test_forcing_a_new_cluster_ends_a_dispute_without_a_quorum(self):
+        kept, *_ = self.dispute()
+        kept.kill()
+        kept.start_as(GRAFTD, "--force-new-cluster").put(b"last")
+        self.cluster.members = [kept]
+        added, _ = self.cluster.add_member()
+        shutil.rmtree(added.directory)  # It has the name of a former member.
+        self.cluster.run(GRAFTD, added)
+        self.cluster.assert_one_cluster(kept.keys())
+        self.assertNotIn("disputed_with", report(kept))
+
+    def test_a_party_to_a_dispute_keeps_a_backup_when_it_catches_up_by_a_snapshot(self):
+        wrong, right, third = self.form()
+        self.cluster.stop()
+        falsify_history(wrong.data_file("state.db"), b"an old value", b"an odd value")
+        self.cluster.run(GRAFTD, wrong, right).wait_log("no majority decides")
+        wrong.kill()
+        self.cluster.run(GRAFTD, third)
+        wait_until("a majority", lambda: all("agreed_age_us" in report(member) for member in (right, third)))
+        for _ in range(5):
+            right.put(b"last")
+            wait_saved(right)
+            wait_saved(third)
+        self.cluster.stop()  # A running leader keeps entries for a follower.
+        self.cluster.run(GRAFTD)
+        wrong.wait_log("received snapshot")
+        self.assertNotIn("state differs from the majority", wrong.log())
         self.assertEqual(wrong.history(), right.history())
         self.assertIn(b"an odd value", files(wrong, "outvoted.backup")[0].read_bytes())
 

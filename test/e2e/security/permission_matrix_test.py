@@ -166,7 +166,7 @@ class PermissionMatrix(unittest.TestCase):
             self.assertEqual(dict(zip(required, send_all(caller, list(required)))), expected, name)
 
     def test_http_routes_require_the_documented_permissions(self):
-        required = {"GET /chaos": "chaos", "DELETE /chaos": "chaos",
+        required = {"GET /chaos": "chaos", "DELETE /chaos": "chaos", "POST /chaos/damage": "admin",
                     "PUT /chaos/links/{id}": "chaos", "DELETE /chaos/links/{id}": "chaos"}
         for path, methods in self.node.request("GET", "/openapi.json").json()["paths"].items():
             required |= {f"{method.upper()} {path}": entry["x-needs"] for method, entry in methods.items()}

@@ -1,4 +1,4 @@
-"""Tests a rolling upgrade from the previous release to this version under load, and a rolling downgrade.
+"""Tests a rolling upgrade from the previous release to this version under load, and the downgrade of a partial one.
 
 GRAFTD_BEFORE names the binary of the previous release, which scripts/with-previous-release.sh builds.
 Without it, the test is a rolling restart of this version, which keeps the test itself working.
@@ -6,6 +6,7 @@ Without it, the test is a rolling restart of this version, which keeps the test 
 
 import json
 import os
+import pathlib
 import subprocess
 import tarfile
 import threading
@@ -15,6 +16,7 @@ import unittest
 import pytest
 
 from harness import REPOSITORY, Cluster, Connection, graftd, request, run_graftd, wait_until
+from harness.sabotage import flip_in_files
 
 PREVIOUS_RELEASE = os.environ.get("GRAFTD_BEFORE") or graftd()
 WRITES_PER_S = 200
@@ -70,9 +72,9 @@ class Writers:
 
 @pytest.mark.serial
 class UpgradeTest(unittest.TestCase):
-    def rolling_restart(self, cluster, program):
+    def rolling_restart(self, cluster, nodes, program):
         """Restarts the nodes one at a time with `program`, without treating the leader specially."""
-        for node in cluster.nodes:
+        for node in nodes:
             self.assertEqual(0, node.terminate())
             node.program = program
             node.start()
@@ -103,10 +105,11 @@ class UpgradeTest(unittest.TestCase):
             cluster.start()
             with Writers(cluster) as writers:
                 time.sleep(1)
-                self.rolling_restart(cluster, graftd())
+                # The last upgrade raises the cluster version, after which there is no way back.
+                self.rolling_restart(cluster, cluster.nodes[:2], graftd())
                 if PREVIOUS_RELEASE != graftd():
-                    self.rolling_restart(cluster, PREVIOUS_RELEASE)
-                self.rolling_restart(cluster, graftd())
+                    self.rolling_restart(cluster, cluster.nodes[:2], PREVIOUS_RELEASE)
+                self.rolling_restart(cluster, cluster.nodes, graftd())
                 wait_until("500 acknowledged writes", lambda: len(writers.acknowledged) > 500)
             print(f"  {len(writers.acknowledged)} writes; the longest gap {writers.longest_gap():.2f} s")
             cluster.wait_caught_up()
@@ -117,6 +120,45 @@ class UpgradeTest(unittest.TestCase):
                 self.assertEqual([], lost[:10], f"{len(lost)} acknowledged writes are not on {node}")
             self.assertLess(writers.longest_gap(), GAP_MAX_S)
             self.assertGreater(len(writers.acknowledged), 500)
+
+
+@unittest.skipIf(PREVIOUS_RELEASE == graftd(), "needs GRAFTD_BEFORE")
+class MixedCluster(unittest.TestCase):
+    VALUE = "a large value" * 100
+
+    def damage(self, node):
+        wait_until("a snapshot", lambda: (now := node.status()) and now["snapshot_index"] == now["last_index"])
+        flip_in_files(pathlib.Path(node.data_file("")).glob("values-*"), self.VALUE.encode())
+        node.get("k")  # The read finds the damage.
+
+    def assert_repaired(self, node):
+        node.wait_log("repaired this member")
+        wait_until("the value", lambda: node.get("k").json() == {"k": self.VALUE})
+
+    def upgrade(self, node):
+        node.terminate()
+        node.program = graftd()
+        node.start()
+        node.cluster.wait_leader()
+        node.cluster.wait_caught_up()
+
+    def test_a_damaged_value_is_repaired_during_an_upgrade(self):
+        with Cluster(flags=FREQUENT_SNAPSHOTS) as cluster:
+            cluster.expects_damage = True
+            first, second, old = cluster.nodes
+            for node in cluster.nodes:
+                node.program = PREVIOUS_RELEASE
+            cluster.start()
+            self.assertEqual(first.put("k", self.VALUE).status, 200)
+            self.upgrade(first)
+            self.damage(first)
+            first.wait_log("no member has supplied them")
+            self.assertEqual(first.put("other", "v").status, 200)
+            self.upgrade(second)
+            self.assert_repaired(first)
+            self.damage(old)
+            self.assert_repaired(old)
+            self.assertNotRegex(old.log(), "malformed|invalid")
 
 
 @unittest.skipIf(PREVIOUS_RELEASE == graftd(), "needs GRAFTD_BEFORE")

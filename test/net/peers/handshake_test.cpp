@@ -97,7 +97,7 @@ TEST_CASE("a hello with too old a version is rejected with a message that names 
   bytes[12] = 1;
   const auto decoded = decode_hello(bytes);
   REQUIRE(std::holds_alternative<HandshakeError>(decoded));
-  CHECK(std::get<HandshakeError>(decoded).reason.find("versions: 1 and 2 to 2") !=
+  CHECK(std::get<HandshakeError>(decoded).reason.find("versions: 1 and 2 to 3") !=
         std::string::npos);
 }
 

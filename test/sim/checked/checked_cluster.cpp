@@ -16,6 +16,11 @@ namespace {
 // flushes.
 constexpr Duration deadline_slack = std::chrono::milliseconds(20);
 
+bool has_damaged_values(const Node& node) {
+  return node.replica().status(node.now().mono).integrity.incident.is_open() ||
+         !kv::find_damaged_values(node.replica().store()).empty();
+}
+
 }  // namespace
 
 CheckedCluster::CheckedCluster(const Plan& run_plan, StorageFactory storage_factory)
@@ -42,7 +47,8 @@ void CheckedCluster::install_storage(Node& node, const replica::RecoveredState& 
                    .last_incarnation = disk.incarnation(),
                    .initial_state = content,
                    .seed = plan.seed * 0x2545f4914f6cdd1dU + disk.storage_id().value,
-                   .coverage = &coverage};
+                   .coverage = &coverage,
+                   .has_faulty_memory = plan.damages_state};
   auto storage = std::make_unique<CheckedStorage>(
       storage_factory_(std::move(spec)), node, *this, [this, &node] { on_unreported_write(node); });
   storages_[node.id()] = storage.get();
@@ -170,15 +176,15 @@ void CheckedCluster::on_request(std::uint64_t id) {
                [this, id] { check_deadline(id); });
 }
 
-// A response may be late if the node was paused, reads its disk, or has a slower clock. In those
-// cases the check is repeated later.
+// A response may be late if the node was paused, reads its disk, fetches values, or has a slower
+// clock. In those cases the check is repeated later.
 void CheckedCluster::check_deadline(std::uint64_t id) {
   const auto found = requests.pending().find(id);
   if (found == requests.pending().end()) {
     return;
   }
   const RequestTracker::PendingRequest& pending = found->second;
-  if (pending.node->paused() || pending.node->is_loading()) {
+  if (pending.node->paused() || pending.node->is_loading() || has_damaged_values(*pending.node)) {
     scheduler.after(std::chrono::milliseconds(500), [this, id] { check_deadline(id); });
     return;
   }

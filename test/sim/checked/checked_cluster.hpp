@@ -49,6 +49,11 @@ class CheckedCluster final : public Cluster {
   // Requires: the node is down, and is wiped before it starts again.
   void recover_corrupted_disk(std::size_t node_index);
 
+  // Returns the node's storage until its next wipe, or null without a StorageFactory.
+  CorruptibleStorage* storage_of(const Node& node) {
+    return storage_factory_ ? &storages_.at(node.id())->wrapped() : nullptr;
+  }
+
   // Sets the callback that receives each line of the human-readable trace, prefixed with the
   // simulated time. An empty callback disables tracing.
   void set_trace_printer(std::function<void(const std::string&)> print) {

@@ -11,6 +11,24 @@
 
 namespace graftd::sim {
 
+std::vector<kv::KeyVersion> large_versions(const kv::StateMachine& store) {
+  std::vector<kv::KeyVersion> versions;
+  const auto add = [&](const SharedBytes& key, const kv::VersionedValue& versioned) {
+    if (versioned.value.is_large()) {
+      versions.push_back({.key = key, .versioned = versioned});
+    }
+  };
+  for (auto cursor = store.keys().first(); cursor.item() != nullptr; cursor.advance()) {
+    add(cursor.item()->key, cursor.item()->versioned);
+  }
+  for (const kv::KeyChange& change : store.history().changes()) {
+    if (change.old_value && change.revision > store.revisions().compacted) {
+      add(change.key, *change.old_value);
+    }
+  }
+  return versions;
+}
+
 CheckedStorage::CheckedStorage(std::unique_ptr<CorruptibleStorage> storage,
                                Node& node,
                                NodeObserver& observer,
@@ -22,6 +40,15 @@ CheckedStorage::CheckedStorage(std::unique_ptr<CorruptibleStorage> storage,
 
 Storage::OpenResult CheckedStorage::open(const ClusterId& cluster) {
   OpenResult opened = storage_->open(cluster);
+  if (storage_->is_sabotaged() && opened.recovered.snapshot.metadata.position.index == Index{}) {
+    Disk disk = node_.disk();
+    require(disk.last_position().index == disk.last_index() && disk.base().index == Index{},
+            "a damaged snapshot is discarded only if the log has all its entries",
+            [&] { return node_.id().text; });
+    disk.lose_snapshot();
+    node_.replace_disk(std::move(disk));
+    in_doubt_.snapshot.reset();
+  }
   resolve_in_doubt_writes(opened.recovered);
   return opened;
 }

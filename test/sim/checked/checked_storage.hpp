@@ -1,5 +1,6 @@
 #pragma once
 
+#include "core/kv/damaged_values.hpp"
 #include "test/sim/checked/coverage.hpp"
 #include "viz/sim/node.hpp"
 
@@ -9,12 +10,30 @@
 
 namespace graftd::sim {
 
+// Returns the current and then the uncompacted versions that have a large value.
+std::vector<kv::KeyVersion> large_versions(const kv::StateMachine& store);
+
 // A Storage whose files a test can corrupt.
 class CorruptibleStorage : public Storage {
  public:
   // Corrupts the stored files and tries to open them. Returns the recovered state, or nullopt if
   // the storage refused to open. The storage must not be used afterward.
   virtual std::optional<replica::RecoveredState> open_corrupted(const ClusterId& cluster) = 0;
+
+  // These two cause faults in the value files, also while the node is down.
+  virtual void damage_values() = 0;
+  virtual void fail_reads(std::uint64_t percent) = 0;
+  // Returns true if either of them has been used.
+  virtual bool is_sabotaged() const = 0;
+  // Undoes the damage to a value of the running node.
+  virtual void revive(const kv::Value& value) = 0;
+  // Returns true if a restart would find one of `versions` damaged.
+  virtual bool has_lost_any(const std::vector<kv::KeyVersion>& versions) = 0;
+
+  // Continues the scrub of the state, which may write. Requires: the storage is open.
+  virtual WriteResult scrub() = 0;
+  // Returns what the scrub and the garbage collector have found since the previous call.
+  virtual std::vector<replica::DamageFound> take_found_damage() = 0;
 };
 
 // Describes a new data directory, on which no node has started yet, for a StorageFactory to create.
@@ -25,6 +44,7 @@ struct StorageSpec {
   replica::RecoveredState initial_state;  // The initial content.
   std::uint64_t seed = 0;                 // Seeds the storage's fault injection.
   Coverage* coverage = nullptr;           // Receives the storage's counters. Not owned.
+  bool has_faulty_memory = false;         // A write may contain a damaged value.
 };
 
 // Creates the Storage for one data directory. The factory is called again whenever a node gets a
@@ -46,6 +66,8 @@ class CheckedStorage final : public Storage {
   // succeeds with wrong or incomplete data. Requires: the node is down, and its storage is replaced
   // before it starts again.
   void recover_corrupted_disk(const ClusterId& cluster);
+
+  CorruptibleStorage& wrapped() { return *storage_; }
 
   OpenResult open(const ClusterId& cluster) override;
   WriteResult write(const raft::LogWrite& write) override;

@@ -44,9 +44,10 @@ void Checker::record_entries(const std::vector<Entry>& entries) {
 void Checker::on_snapshot_written(const Node& node, const kv::SnapshotWrite& write) {
   if (const auto* delta = std::get_if<kv::SnapshotDelta>(&write)) {
     check_snapshot_metadata(node, delta->metadata);
-  } else if (const auto& metadata = std::get<kv::SnapshotChunk>(write).metadata) {
-    infer_commit_from_snapshot(node, *metadata);
-    check_snapshot_metadata(node, *metadata);
+  } else if (const auto* chunk = std::get_if<kv::SnapshotChunk>(&write);
+             chunk != nullptr && chunk->metadata) {
+    infer_commit_from_snapshot(node, *chunk->metadata);
+    check_snapshot_metadata(node, *chunk->metadata);
   }
 }
 
@@ -78,6 +79,9 @@ void Checker::infer_commit_from_snapshot(const Node& receiver,
 // Every snapshot, whether taken locally or received, must match the committed state at its index.
 void Checker::check_snapshot_metadata(const Node& node, const kv::SnapshotMetadata& metadata) {
   const Index index = metadata.position.index;
+  if (index == Index{}) {
+    return;  // A node has rewritten its state before it applied an entry.
+  }
   require(index <= ledger_.commit_index() && ledger_.position_at(index) == metadata.position,
           "a snapshot ends with a committed entry",
           [&] { return fmt::format("{} at {}", node.id().text, index.value); });

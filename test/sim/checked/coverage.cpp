@@ -87,6 +87,9 @@ constexpr std::array<std::string_view, counter_count> counter_names{
     "repairs",
     "outvoted states",
     "disputes that needed the operator",
+    "values damaged in files",
+    "values fetched and saved",
+    "last copies readable again",
     "unconfirmed snapshots withheld",
 };
 

@@ -94,6 +94,9 @@ enum class Counter : std::uint8_t {
   repairs,
   outvoted_states,
   undecidable_disputes,
+  damaged_values,
+  restored_values,
+  revived_values,
   unconfirmed_snapshots,  // Last chunks from a diverged leader that no voter could correct.
 };
 

@@ -223,6 +223,10 @@ std::string describe_body(const raft::ReadIndexRequest& request) {
 
 std::string describe_body(const raft::StateCheck&) { return "state check"; }
 
+std::string describe_body(const raft::ValueRequest&) { return "value request"; }
+
+std::string describe_body(const raft::ValueReply&) { return "value reply"; }
+
 std::string describe_body(const raft::ReadIndexReply& reply) {
   return fmt::format("read index {} for read {}", reply.index.value, reply.last_read);
 }

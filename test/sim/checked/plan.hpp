@@ -58,6 +58,8 @@ struct ClientPlan {
   std::uint64_t watchers = 0;         // Number of clients that watch keys.
   std::uint64_t lease_holders = 0;    // Number of clients that hold a lease.
   std::uint64_t auth_clients = 0;     // Number of clients that change the users and roles.
+  bool keeps_values = false;  // Some puts keep the previous value, like etcd's ignore_value.
+  bool loads_events = true;   // Watchers check that the values of their events are readable.
   std::uint64_t clock_drift_ppm = 0;  // Must equal Plan::clock_drift_ppm.
   std::uint64_t mvcc_ppm = 0;         // Transactions and range reads per million operations.
 };
@@ -70,7 +72,7 @@ struct Plan : ClusterPlan {
   // Add, update, promote and remove members by their numeric IDs, as etcd's API does.
   bool uses_etcd_membership = false;
   std::uint64_t read_failure_ppm = 0;  // Failures per million loads from the disk.
-  bool damages_state = false;          // Damage the memory and the files of one member at a time.
+  bool damages_state = false;          // Damage the memory and the files of the members.
   ClientPlan clients;
   // The relative frequency of each FaultKind; 0 disables it.
   std::array<std::uint64_t, fault_kind_count> fault_weights{};

@@ -61,6 +61,8 @@ class Episodes {
     operator_.settle();
     if (rng_.chance(150'000)) {
       move_members();  // The other episodes expect each member on the host of its name.
+    } else if (rng_.chance(250'000)) {
+      damage_logs();
     }
   }
 
@@ -81,6 +83,44 @@ class Episodes {
 
   void await_exit(const Machine& machine, const char* expectation) {
     operator_.run_until(expectation, [&] { return machine.has_exited; });
+  }
+
+  // The members with intact logs are a bare quorum, and at first one of them is down.
+  void damage_logs() {
+    std::vector<Machine*> damaged = shuffled();
+    Machine& absent = *damaged.back();
+    damaged.resize((members_.size() - 1) / 2);
+    operator_.run_for(seconds(3));
+    world_.stop(absent);
+    operator_.run_for(seconds(3));
+    for (Machine* machine : damaged) {
+      world_.trace(machine->host + " has a damaged log");
+      world_.stop(*machine);
+      machine->has_damaged_log = true;
+      machine->settings.force = false;
+      machine->settings.confirmed_cluster = machine->cluster;
+      world_.start(*machine);
+      await_exit(*machine, "no cluster is forced from a damaged log");
+      machine->settings.confirmed_cluster = {};
+      world_.start(*machine);
+    }
+    operator_.run_for(seconds(6));
+    for (Machine* machine : damaged) {
+      require(machine->has_damaged_log,
+              "a damaged log is kept without a quorum of the others",
+              [&] { return machine->host; });
+    }
+    world_.start(absent);
+    operator_.run_with_faults(members_);
+    operator_.run_until("a damaged member is readmitted", [&] {
+      return std::ranges::all_of(damaged, [&](Machine* machine) {
+        world_.start(*machine);  // It exits if it knows no other member and none dials it.
+        const Member* self = machine->members().find(machine->settings.name);
+        return machine->is_running() && self != nullptr &&
+               !machine->node->disk().is_rolled_back(*self);
+      });
+    });
+    operator_.settle();
   }
 
   // Gives each machine a list of the first few hosts, as kubeadm does, or of the last few.

@@ -148,6 +148,13 @@ formation::View World::view_of(const Machine& machine) const {
   if (machine.is_running()) {
     return formation::view_of(identity, machine.node->replica(), machine.node->now().mono);
   }
+  if (machine.has_damaged_log) {
+    return {.cluster = identity.cluster,
+            .storage_id = identity.storage_id,
+            .configuration = machine.node->disk().snapshot().configuration,
+            .has_data = true,
+            .is_damaged = true};
+  }
   formation::View view = machine.cluster.text.empty()
                              ? formation::View{}
                              : formation::view_of(identity, Disk(machine.node->disk()).recover());
@@ -407,6 +414,9 @@ void World::execute(Machine& machine, const formation::Decision& decision, const
       delete_store(machine);
       machine.has_etcd_data = needs_etcd_files(machine);
       break;
+    case Action::repair:
+      repair_store(machine, decision.evidence);
+      break;
     case Action::force: {
       const ClusterId old_cluster = std::exchange(machine.cluster, make_cluster_id());
       history.on_forced(machine, old_cluster);
@@ -434,6 +444,14 @@ void World::begin_cluster(Machine& machine, const Configuration& members) {
   replica::RecoveredState content = disk.recover();
   disk.apply(formation::append_first_entries(content, members));
   machine.node->replace_disk(std::move(disk));
+}
+
+void World::repair_store(Machine& machine, const formation::Report& leader) {
+  Disk disk = machine.node->disk();
+  disk.set_log_aside(leader.configuration.find(machine.settings.name)->min_incarnation,
+                     {leader.last_term, leader.node});
+  machine.node->replace_disk(std::move(disk));
+  machine.has_damaged_log = false;
 }
 
 void World::delete_store(Machine& machine) {

@@ -35,6 +35,7 @@ struct Machine {
   ClusterId cluster{};           // Empty if there is no store.
   std::unique_ptr<Node> node{};  // Holds the store, and the replica while that runs.
   std::optional<EtcdFiles> etcd{};
+  bool has_damaged_log = false;  // No entry can be read.
 
   std::optional<formation::Formation> formation{};  // Set while the process exists.
   std::uint64_t generation = 0;  // Changes when the process ends or its replica starts or stops.
@@ -126,6 +127,7 @@ class World : private NodeObserver {
   void execute(Machine& machine, const formation::Decision& decision, const Reports& reports);
   void create_store(Machine& machine, const ClusterId& cluster, StorageId storage_id = {});
   void begin_cluster(Machine& machine, const Configuration& members);
+  void repair_store(Machine& machine, const formation::Report& leader);
   void delete_store(Machine& machine);
   void run_replica(Machine& machine);
   void announce_address(Machine& machine);

@@ -275,7 +275,11 @@ kv::Txn Clients::random_txn(const std::string& value) {
     default:
       break;
   }
-  txn.then_ops.emplace_back(kv::PutOp{key, value});
+  if (plan_.keeps_values && rng_.chance(300'000)) {
+    txn.then_ops.emplace_back(kv::UpdateOp{.key = key, .value = {}, .lease = {}});
+  } else {
+    txn.then_ops.emplace_back(kv::PutOp{key, value});
+  }
   txn.then_ops.emplace_back(kv::RangeOp{kv::prefix_range("t"), rng_.below(4)});
   if (rng_.chance(100'000)) {
     txn.then_ops.emplace_back(
@@ -373,6 +377,9 @@ void Clients::record_response(const std::optional<kv::Response>& response) {
           [&](const kv::RangeResponse&) { coverage_.add(Counter::range_responses); },
           [&](const kv::WatchResponse& watch) {
             coverage_.add(Counter::watch_events, watch.batch.events.size());
+            if (!plan_.loads_events) {
+              return;
+            }
             for (const kv::WatchEvent& event : watch.batch.events) {
               // These throw unless the values are still readable.
               event.current.value_or(kv::VersionedValue{}).value.load();

@@ -159,7 +159,7 @@ void randomize_read_slices(Plan& plan) {
 // The values are then on both sides of kv::large_value_bytes_min.
 void randomize_large_values(Plan& plan) {
   Rng rng(plan.seed * 0x2545f4914f6cdd1dU + 41);
-  if (rng.chance(500'000)) {
+  if (rng.chance(plan.damages_state ? 900'000 : 500'000)) {
     plan.clients.value_bytes_max = rng.between(600, 1500);
     plan.options.uncommitted_bytes_max += 4 * plan.clients.value_bytes_max;
     plan.latencies.read_max = rng.skewed_duration(Duration(20), milliseconds(100));
@@ -212,9 +212,7 @@ void randomize_address_changes(Plan& plan) {
   }
 }
 
-}  // namespace
-
-Plan random_plan(std::uint64_t seed, Duration duration) {
+Plan make_plan(std::uint64_t seed, Duration duration, bool damages_state) {
   Rng rng(seed * 0x9e3779b97f4a7c15U + 1);
   Plan plan;
   plan.seed = seed;
@@ -235,6 +233,8 @@ Plan random_plan(std::uint64_t seed, Duration duration) {
   plan.fault_interval_max = plan.options.election_timeout * rng.between(1, 12);
   plan.fault_duration_max = plan.options.election_timeout * rng.between(2, 10);
   plan.duration = duration;
+  plan.damages_state = damages_state;
+  plan.clients.keeps_values = damages_state;
   plan.options.state_check_interval = plan.options.election_timeout;
   randomize_sessions(plan);
   randomize_large_values(plan);
@@ -249,6 +249,14 @@ Plan random_plan(std::uint64_t seed, Duration duration) {
   randomize_address_changes(plan);
   randomize_snapshots(plan, rng);
   return plan;
+}
+
+}  // namespace
+
+Plan random_plan(std::uint64_t seed, Duration duration) { return make_plan(seed, duration, false); }
+
+Plan random_damage_plan(std::uint64_t seed, Duration duration) {
+  return make_plan(seed, duration, true);
 }
 
 Plan random_etcd_membership_plan(std::uint64_t seed, Duration duration) {

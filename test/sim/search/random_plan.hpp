@@ -15,6 +15,9 @@ Plan random_plan(std::uint64_t seed, Duration duration);
 // to succeed.
 Plan random_forgery_plan(std::uint64_t seed, Duration duration);
 
+// Like random_plan(), with Plan::damages_state and mostly with large values.
+Plan random_damage_plan(std::uint64_t seed, Duration duration);
+
 // Like random_plan(), with frequent membership changes, which are made through etcd's API.
 Plan random_etcd_membership_plan(std::uint64_t seed, Duration duration);
 

@@ -35,11 +35,6 @@ std::vector<kv::Value*> stored_values(const Node& node) {
   return values;
 }
 
-bool is_unreadable(const kv::Value* value) {
-  const auto* cell = dynamic_cast<SimulatedCell*>(value->cell());
-  return cell != nullptr && cell->is_damaged && !kv::Value(*value).load();
-}
-
 }  // namespace
 
 Saboteur::Saboteur(CheckedCluster& cluster)
@@ -69,14 +64,12 @@ bool Saboteur::admits(FaultKind fault) {
 
 void Saboteur::poll() {
   cluster_.scheduler.after(scrub_interval, [this] { poll(); });
+  disks_.poll(causes_damage_);
   for (const auto& node : cluster_.nodes) {
     if (!node->running() || node->paused() ||
         !const_cast<replica::Replica&>(node->replica()).scrub(rng_.skewed(200, 100'000)) ||
-        !past_victims_.contains(node->id())) {
+        !has_damaged(*node)) {
       continue;
-    }
-    if (std::ranges::count_if(stored_values(*node), is_unreadable) > 0) {
-      node->step(replica::DamageFound{integrity::Fault::values, "simulated"});
     }
     node->step(replica::ScrubFinished{node->now().wall});
     if (node->running() && node->replica().condition() == Condition::excluded) {
@@ -99,6 +92,10 @@ void Saboteur::poll() {
   }
 }
 
+bool Saboteur::has_damaged(const Node& node) const {
+  return past_victims_.contains(node.id()) || disks_.has_damaged(node);
+}
+
 bool Saboteur::is_minority(const Node& node) const {
   const Configuration& configuration = node.configuration();
   const std::vector<NodeId> voters = configuration.voters();
@@ -110,7 +107,7 @@ bool Saboteur::is_minority(const Node& node) const {
            return other.disk().configuration().configuration == configuration &&
                   other.disk().storage_id() == member.storage_id &&
                   !other.disk().is_rolled_back(member) &&
-                  (!other.running() || other.replica().condition() == Condition::intact);
+                  (!other.running() || other.replica().condition() <= Condition::degraded);
          });
 }
 
@@ -122,7 +119,7 @@ void Saboteur::damage(Node& node) {
   }
   victim_ = &node;
   past_victims_.insert(node.id());
-  const std::uint64_t kind = rng_.below(6);
+  const std::uint64_t kind = rng_.below(4);
   cluster_.trace(fmt::format("# damage of kind {} on {}", kind, node.id().text));
   kv::Value& value = *rng_.pick(values);
   if (kind <= 1) {
@@ -135,12 +132,8 @@ void Saboteur::damage(Node& node) {
     }
     diverged_after_ = status.applied_index;
   } else if (kind == 2) {
-    node.step(replica::DamageFound{integrity::Fault::state_file, "simulated"});
-  } else if (kind == 3) {
     node.is_state_unreadable = true;
     node.crash("killed");
-  } else if (auto* cell = dynamic_cast<SimulatedCell*>(value.cell())) {
-    cell->is_damaged = cell->is_evicted;
   } else if (value.is_loaded()) {
     value = value.view();  // The Disk model shares the original.
     *const_cast<char*>(value.view().data()) ^= 1;
@@ -154,14 +147,12 @@ bool Saboteur::is_repaired(Node& node) {
     node.is_diverged = false;
     later_hashes_.clear();
     outvoted_after_.reset();
+    knows_dispute_ = false;
   }
   const IntegrityStatus status = node.replica().status(node.now().mono).integrity;
   return !node.is_diverged && !node.is_state_unreadable && status.condition == Condition::intact &&
          !status.incident.is_open() &&
-         std::ranges::none_of(stored_values(node), [](const kv::Value* value) {
-           const auto* cell = dynamic_cast<SimulatedCell*>(value->cell());
-           return !value->is_intact() || (cell != nullptr && cell->is_damaged);
-         });
+         std::ranges::all_of(stored_values(node), &kv::Value::is_intact);
 }
 
 // A voter that needs a snapshot has no state of its own with which it could decide.
@@ -182,9 +173,9 @@ bool Saboteur::is_undecidable() const {
 
 void Saboteur::await_repair() {
   const Duration deadline = cluster_.scheduler.now() + std::chrono::minutes(10);
-  while (victim_ != nullptr) {
+  while (const Node* damaged = victim_ != nullptr ? victim_ : disks_.find_unrepaired()) {
     require(cluster_.scheduler.now() < deadline, "liveness: damage is found and repaired", [&] {
-      return victim_->id().text;
+      return damaged->id().text;
     });
     if (Node* node = cluster_.random_running_node()) {  // An entry shows the state of each node.
       cluster_.requests.submit(*node,
@@ -219,9 +210,12 @@ void Saboteur::on_event(Node& node, const event::Event& event) {
   const bool is_outvoted = line->message == "state differs from the majority";
   require(is_outvoted                                           ? node.is_diverged
           : line->message.starts_with("members have different") ? !past_victims_.empty()
-                                                                : past_victims_.contains(node.id()),
+                                                                : has_damaged(node),
           "an intact node raises no alarm",
           [&] { return node.id().text + ": " + line->message; });
+  if (node.is_diverged && line->message.starts_with("members have different")) {
+    knows_dispute_ = true;
+  }
   if (is_outvoted) {
     outvoted_after_ = cluster_.requests.last_request_id();
     cluster_.coverage.add(Counter::outvoted_states);
@@ -237,6 +231,10 @@ bool Saboteur::filter_message(Node& node, const raft::Message& message) {
       chunk->position.index < diverged_after_ || store_of(node).find("!bug") == nullptr) {
     return !node.is_diverged || !std::holds_alternative<raft::ForwardReply>(message.body);
   }
+  require(!knows_dispute_ || withheld_snapshots_.contains(chunk->position.index),
+          "a disputed node completes no snapshot, even after a restart",
+          [&] { return node.id().text; });
+  withheld_snapshots_.insert(chunk->position.index);
   cluster_.coverage.add(Counter::unconfirmed_snapshots);
   return false;
 }

@@ -1,11 +1,12 @@
 #pragma once
 
-#include "test/sim/checked/checked_cluster.hpp"
+#include "test/sim/search/disk_saboteur.hpp"
 
 namespace graftd::sim {
 
-// Scrubs the nodes, damages one of them at a time, and checks the rules of core/integrity. In a run
-// without damage, it checks that no node raises an alarm.
+// Scrubs the nodes, damages the state of one of them at a time, and checks the rules of
+// core/integrity. A DiskSaboteur damages all nodes meanwhile. In a run without damage, this class
+// checks that no node raises an alarm.
 //
 // A node that has applied an entry wrongly gives wrong answers until that is found. Its clients get
 // none instead, so that their history is checked against the majority.
@@ -26,6 +27,7 @@ class Saboteur {
 
  private:
   void poll();
+  bool has_damaged(const Node& node) const;
   bool is_minority(const Node& node) const;
   void damage(Node& node);
   bool is_repaired(Node& node);
@@ -35,6 +37,7 @@ class Saboteur {
   void filter_response(Node& node, replica::ClientResponse& response);
 
   CheckedCluster& cluster_;
+  DiskSaboteur disks_{cluster_};
   Rng rng_;
   bool causes_damage_ = false;
   Node* victim_ = nullptr;
@@ -44,6 +47,8 @@ class Saboteur {
   std::map<Index, Digest> later_hashes_;  // Of the diverged node.
   // The last request before the diverged node has durably learned that it is outvoted.
   std::optional<std::uint64_t> outvoted_after_;
+  bool knows_dispute_ = false;  // The diverged node has reported one, in any of its processes.
+  std::set<Index> withheld_snapshots_;
 };
 
 }  // namespace graftd::sim

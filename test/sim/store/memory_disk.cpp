@@ -115,7 +115,12 @@ MemoryDisk::IoResult MemoryDisk::truncate(MemoryFile& file, std::size_t size) {
   return IoResult::ok;
 }
 
+// An fsync that has nothing to write leaves the failure to the next call. SQLite rightly ignores
+// the result of such an fsync when it closes a journal.
 MemoryDisk::IoResult MemoryDisk::sync(MemoryFile& file) {
+  if (calls_until_failure_ == 1 && file.unsynced.empty() && file.name_is_durable) {
+    ++calls_until_failure_;
+  }
   if (should_fail()) {
     file.bytes = bytes_after_power_cut(file, false);
     file.unsynced.clear();

@@ -36,6 +36,13 @@ struct MemoryFile {
   void sync();
 };
 
+// The read errors of a MemoryDisk's value files, which may be read after the disk is gone.
+struct ReadErrors {
+  std::uint64_t percent = 0;
+  std::uint64_t count = 0;  // Of the reads that have failed.
+  Random random{0};
+};
+
 // The in-memory disk of one simulated server: a flat set of named files with injectable faults.
 //
 // A crash is randomly either a killed process, which loses no written data, or a power cut, which
@@ -109,6 +116,10 @@ class MemoryDisk {
   // While the disk is full, a write that would extend a file returns `no_space`.
   void set_full(bool full) { full_ = full; }
 
+  bool is_full() const { return full_; }
+
+  const std::shared_ptr<ReadErrors>& read_errors() const { return read_errors_; }
+
   // Makes the disk full from the `call`-th disk call from now on; 0 cancels that.
   void fill_at(std::uint64_t call) { calls_until_full_ = call; }
 
@@ -128,6 +139,7 @@ class MemoryDisk {
                            bool keep_some);
 
   Random random_;
+  std::shared_ptr<ReadErrors> read_errors_ = std::make_shared<ReadErrors>();
   std::map<std::string, FilePointer> files_;
   // Surviving content by file name.
   std::optional<std::map<std::string, std::string>> crash_image_;

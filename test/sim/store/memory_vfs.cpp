@@ -218,13 +218,17 @@ class PlainMemoryFile final : public store::File {
   std::string path() const override { return name_; }
 
   void read(std::uint64_t offset, std::span<char> out) const override {
+    if (name_.starts_with("values-") && errors_->random.below(100) < errors_->percent) {
+      ++errors_->count;
+      throw std::runtime_error("input/output error");
+    }
     if (!copy(offset, out)) {
       throw std::runtime_error("the file is truncated");
     }
   }
 
   bool try_read(std::uint64_t offset, std::span<char> out) const override {
-    return offset % 2 == 1 && copy(offset, out);
+    return errors_->percent == 0 && offset % 2 == 1 && copy(offset, out);
   }
 
   void write(std::uint64_t offset, std::string_view bytes) override {
@@ -251,6 +255,7 @@ class PlainMemoryFile final : public store::File {
   }
 
   MemoryDisk& disk_;
+  std::shared_ptr<ReadErrors> errors_ = disk_.read_errors();
   MemoryDisk::FilePointer file_;
   std::string name_;
 };
@@ -324,6 +329,9 @@ std::vector<std::string> MemoryDirectory::list() const {
 }
 
 std::shared_ptr<store::File> MemoryDirectory::open_for_reading(const std::string& name) const {
+  if (!contains(name)) {
+    throw store::StoreError(path_of(name) + " does not exist");
+  }
   return std::make_shared<PlainMemoryFile>(disk_, name);
 }
 

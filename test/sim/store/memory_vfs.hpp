@@ -45,6 +45,8 @@ class MemoryDirectory final : public store::DataDirectory {
   std::size_t file_size(const std::string& name) const override;
   std::optional<std::string> read(const std::string& name, std::size_t bytes_max) const override;
 
+  std::uint64_t free_bytes() const override { return disk_.is_full() ? 0 : UINT64_MAX; }
+
   std::vector<std::string> list() const override;
   std::shared_ptr<store::File> open_for_reading(const std::string& name) const override;
   std::shared_ptr<store::File> create_for_writing(const std::string& name) override;

@@ -5,6 +5,7 @@
 #include "store/state/state.hpp"
 #include "test/sim/store/memory_disk.hpp"
 #include "test/sim/store/memory_vfs.hpp"
+#include "test/sim/store/value_damage.hpp"
 #include "viz/sim/random.hpp"
 #include "viz/sim/violation.hpp"
 
@@ -76,9 +77,39 @@ class RealStorage final : public CorruptibleStorage {
     rates_ = {};
     disk_.fail_at(0);
     disk_.crash_at(0);
+    fail_reads(0);
+  }
+
+  void damage_values() override {
+    is_sabotaged_ = true;
+    site_.coverage->add(Counter::damaged_values, damage_.inject(rng_));
+  }
+
+  void fail_reads(std::uint64_t percent) override {
+    is_sabotaged_ |= percent > 0;
+    disk_.read_errors()->percent = percent;
+  }
+
+  bool is_sabotaged() const override { return is_sabotaged_; }
+
+  void revive(const kv::Value& value) override {
+    site_.coverage->add(Counter::revived_values);
+    damage_.revive(value);
+  }
+
+  bool has_lost_any(const std::vector<kv::KeyVersion>& versions) override {
+    damage_.audit();
+    return std::ranges::any_of(versions, std::bind_front(&ValueDamage::is_lost, &damage_));
+  }
+
+  WriteResult scrub() override;
+
+  std::vector<replica::DamageFound> take_found_damage() override {
+    return std::exchange(found_damage_, {});
   }
 
  private:
+  void note_damage(const std::function<void()>& action);
   std::uint64_t random_call(std::uint64_t calls);
   replica::RecoveredState open_or_create_stores(const ClusterId& cluster);
   template <class Action>
@@ -94,6 +125,9 @@ class RealStorage final : public CorruptibleStorage {
   MountedDisk mounted_;
   MemoryDirectory directory_;
   std::optional<store::state::Stores> stores_;
+  ValueDamage damage_{disk_, {.node = site_.node, .storage_id = site_.storage_id}};
+  bool is_sabotaged_ = false;
+  std::vector<replica::DamageFound> found_damage_;
 };
 
 replica::RecoveredState RealStorage::open_or_create_stores(const ClusterId& cluster) {
@@ -118,6 +152,9 @@ Storage::OpenResult RealStorage::open(const ClusterId& cluster) {
       throw InvariantViolation("a node recovers after a crash (D4)", error.what());
     }
   };
+  if (is_sabotaged_) {
+    damage_.audit();
+  }
   disk_.set_full(false);
   for (;;) {
     const bool crash_during_start = rng_.chance(150'000);
@@ -128,7 +165,10 @@ Storage::OpenResult RealStorage::open(const ClusterId& cluster) {
     opened.incarnation = stores_->log.identity().incarnation;
     disk_.crash_at(0);
     if (!disk_.has_crashed()) {
-      require(!opened.recovered.damage && opened.recovered.lost_incarnation == Incarnation{},
+      const auto& damage = opened.recovered.damage;
+      const bool is_explained =
+          !damage || (is_sabotaged_ && damage->fault != integrity::Fault::unreadable);
+      require(is_explained && opened.recovered.lost_incarnation == Incarnation{},
               "a crash is not taken for damage",
               [&] { return site_.node.text; });
       disk_.fail_at(random_call(rates_.failure_calls));
@@ -173,7 +213,10 @@ WriteResult RealStorage::attempt(const Action& action) {
     site_.coverage->add(Counter::disk_error_exits);
     return WriteResult::failed;
   } catch (const std::runtime_error& error) {
-    require(disk_.has_failed() || disk_.has_crashed(),
+    const auto* found = dynamic_cast<const store::state::DamageError*>(&error);
+    const bool must_reload = site_.has_faulty_memory && found != nullptr &&
+                             found->damage.fault == integrity::Fault::memory;
+    require(disk_.has_failed() || disk_.has_crashed() || must_reload,
             "intact files are not reported as damaged",
             [&] { return error.what(); });
     return WriteResult::failed;
@@ -206,20 +249,61 @@ WriteResult RealStorage::write(const raft::LogWrite& write) {
   });
 }
 
+// The description is replaced, because its path differs between two runs of a seed.
+void RealStorage::note_damage(const std::function<void()>& action) {
+  try {
+    action();
+  } catch (const store::state::DamageError& error) {
+    const replica::DamageFound& found = error.damage;
+    if (!is_sabotaged_ || (found.fault != integrity::Fault::values && !found.is_repaired)) {
+      throw;
+    }
+    found_damage_.push_back({found.fault, "simulated", found.is_repaired});
+  }
+}
+
+WriteResult RealStorage::scrub() {
+  const std::uint64_t errors_before = disk_.read_errors()->count;
+  const WriteResult result = attempt([&] {
+    note_damage([&] { stores_->state.scrub(rng_.skewed(1000, 100'000)); });
+    return true;
+  });
+  if (result != WriteResult::failed && disk_.read_errors()->count > errors_before) {
+    damage_.audit();
+  }
+  return result;
+}
+
 // Writes the snapshot and then runs maintenance, like SnapshotWriterThread
 // (cmd/node/storage/disk_threads.hpp).
 bool RealStorage::write_snapshot(const kv::SnapshotWrite& write) {
   const bool is_written = stores_->state.try_write(write).has_value();
-  while (stores_->state.run_maintenance(full_ ? 0 : sim_garbage_bytes_min)) {
-  }
-  if (rng_.chance(200'000)) {
-    stores_->state.scrub(rng_.skewed(100, 100'000));
-  }
+  note_damage([&] {
+    while (stores_->state.run_maintenance(full_ ? 0 : sim_garbage_bytes_min)) {
+    }
+    if (rng_.chance(200'000)) {
+      stores_->state.scrub(rng_.skewed(100, 100'000));
+    }
+  });
   return is_written;
 }
 
+// An audit is slow, so it runs only after a read error, and before a write that would hide a loss.
 WriteResult RealStorage::write(const kv::SnapshotWrite& write) {
-  return attempt([&] { return write_snapshot(write); });
+  const auto* restored = std::get_if<kv::RestoredValues>(&write);
+  const auto* chunk = std::get_if<kv::SnapshotChunk>(&write);
+  if (restored != nullptr || (is_sabotaged_ && chunk != nullptr && chunk->metadata)) {
+    damage_.audit();
+  }
+  const std::uint64_t errors_before = disk_.read_errors()->count;
+  const WriteResult result = attempt([&] { return write_snapshot(write); });
+  if (result != WriteResult::failed && disk_.read_errors()->count > errors_before) {
+    damage_.audit();
+  }
+  if (result == WriteResult::done && restored != nullptr) {
+    site_.coverage->add(Counter::restored_values, restored->values.size());
+  }
+  return result;
 }
 
 // An idle server sometimes shuts down cleanly. Otherwise, the pending writes are usually started in
@@ -256,6 +340,7 @@ void RealStorage::crash_and_restart() {
   disk_.crash();
   site_.coverage->add(Counter::torn_files, disk_.last_crash_tore_write() ? 1 : 0);
   stores_.reset();
+  found_damage_.clear();
   disk_.restart();
 }
 

@@ -13,8 +13,8 @@
 //   memory_vfs.hpp     an SQLite VFS and a DataDirectory that forward to a MemoryDisk
 //   memory_disk.hpp    in-memory files with torn writes, failed calls, ENOSPC and corruption
 //
-// Two invariants are checked here: a server stops after a failed disk call, and a server can start
-// from whatever a crash left on its disk.
+// Three invariants are checked here: a server stops after a failed disk call, it can start from
+// whatever a crash left on its disk, and it destroys no needed value (value_damage.hpp).
 //
 // Everything runs on one thread and is determined by the seed. File locks, shared memory, memory
 // mapping and subdirectories are not simulated.

@@ -193,9 +193,60 @@ TEST_CASE_FIXTURE(ValueStore, "a damaged value is not read, not copied and repor
   store->write(source.drain_delta());
   collect();
   CHECK(disk.find("values-000001") != nullptr);
-  CHECK_THROWS_WITH(store->scrub(1 << 20), doctest::Contains("values-000001 at offset 9001"));
+  CHECK_THROWS_WITH(store->scrub(1 << 20), doctest::Contains("values-000001"));
   restart();
   CHECK(store->value_damage().starts_with("values-000001 at offset 9001"));
+}
+
+TEST_CASE_FIXTURE(ValueStore, "read errors that pass destroy no value") {
+  put(0, 9);
+  save();
+  disk.read_errors()->percent = 100;
+  SUBCASE("in a scrub") { CHECK_THROWS(store->scrub(1 << 20)); }
+  SUBCASE("in a collection") {
+    delete_and_compact("k2");
+    store->write(source.drain_delta());
+    CHECK_THROWS(collect());
+  }
+  SUBCASE("in the save of a put that keeps its value") {
+    source.apply(kv::Txn{{}, {kv::UpdateOp{"k1", {}, {}}}, {}});
+    source.apply(kv::CompactHistory{});
+    store->write(source.drain_delta());
+  }
+  disk.read_errors()->percent = 0;
+  collect();
+  read_all();
+  CHECK(restart() == source.metadata());
+}
+
+TEST_CASE_FIXTURE(ValueStore, "an unreadable value is not exchanged for a damaged equal one") {
+  for (const char* key : {"k2", "k1", "k3"}) {
+    source.put(key, std::string(9000, 'v'));
+  }
+  save();
+  disk.find("values-000001")->bytes[0] ^= 1;
+  disk.find("values-000001")->bytes[18'000] ^= 1;
+  source.apply(kv::Txn{{}, {kv::UpdateOp{"k1", {}, {}}}, {}});
+  disk.read_errors()->percent = 100;
+  store->write(source.drain_delta());
+  disk.read_errors()->percent = 0;
+  CHECK(kv::Value(source.state.find("k1")->value).load());
+}
+
+TEST_CASE_FIXTURE(ValueStore, "a repair starts no file on a full disk, and is durable afterward") {
+  put(0, 9);
+  save();
+  kv::Value intact = source.state.find("k1")->value;
+  intact.load();
+  disk.find("values-000001")->bytes[9100] ^= 1;
+  intact.cell()->restore(intact.bytes());
+  const kv::RestoredValues restored{{source.state.find("k1")->value}};
+  disk.set_full(true);
+  CHECK_FALSE(store->try_write(restored));
+  CHECK(disk.find("values-000002") == nullptr);
+  disk.set_full(false);
+  store->write(restored);
+  CHECK(restart() == source.metadata());
 }
 
 }  // namespace graftd::test

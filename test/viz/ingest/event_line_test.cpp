@@ -135,7 +135,7 @@ TEST_CASE("a cause of 0 and empty strings are omitted") {
 TEST_CASE("a line contains only printable ASCII and decodes to the original text") {
   const std::string text = "q\" b\\ t\t n\n \x01 caf\xc3\xa9 \xe6\x9d\xb1 \xf0\x9f\x97\xbc <>&";
   const std::string line = encode_line(event_with(event::LogLine{
-      .level = "info", .module = "node", .message = text, .fields = {{"k\xc3\xa9", text}}}));
+      .level = "info", .module = "raft", .message = text, .fields = {{"k\xc3\xa9", text}}}));
   CHECK(is_printable(line));
   const auto d = parse(line).at("d").as_object();
   CHECK(std::string_view(d.at("msg").as_string()) == text);

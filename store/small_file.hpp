@@ -1,0 +1,28 @@
+#pragma once
+
+#include "core/bytes.hpp"
+#include "core/digest.hpp"
+#include "store/data_directory.hpp"
+
+#include <string_view>
+
+// Tells a damaged small file from one that is intact but was written by another version.
+
+namespace graftd::store {
+
+// Returns true if the last 8 bytes are the digest of the others.
+inline bool ends_with_checksum(std::string_view bytes) {
+  if (bytes.size() <= 8) {
+    return false;
+  }
+  const std::string_view body = bytes.substr(0, bytes.size() - 8);
+  return ByteReader(bytes.substr(body.size())).fixed64() == digest_of(body).value;
+}
+
+[[noreturn]] inline void throw_unknown_format(const DataDirectory& directory,
+                                              std::string_view name) {
+  throw StoreError(directory.path_of(name) +
+                   " has an unknown format; a later graftd has written it");
+}
+
+}  // namespace graftd::store
