@@ -25,6 +25,13 @@ void SnapshotReceiver::advance(StepContext& ctx) {
   if (incoming_ && incoming_->term < raft_.term() && !incoming_->metadata) {
     abandon(ctx, "the leader changed");
   }
+  // A late copy of a first chunk begins a transfer that no leader continues, and that would block
+  // the scrub and a rewrite of the state.
+  constexpr Duration silence_max = std::chrono::minutes(1);
+  if (incoming_ && !is_writing_chunks() &&
+      ctx.now.mono - incoming_->last_message_at > silence_max) {
+    abandon(ctx, "the leader stopped sending it");
+  }
   write_queued_chunks(ctx);
   if (superseded_) {
     adopt_superseded(ctx);
