@@ -93,6 +93,6 @@ constexpr std::string_view dispute_advice =
     "start the missing voters; if that does not help, back up each member, choose the one whose "
     "data you keep, restart each other one after you delete its file member/state.db, and run "
     "`etcdctl alarm disarm`; if the others are gone for good, restart the one you keep once with "
-    "--force-new-cluster, and add new members";
+    "--force-new-cluster, disarm the alarm, and add new members";
 
 }  // namespace graftd

@@ -319,8 +319,7 @@ std::optional<std::string> DataDirectory::read(const std::string& name,
     bytes = read_all(file.get(), bytes_max);
   }
   if (!bytes && errno == EIO) {
-    throw UnreadableFileError(
-        fmt::format("cannot read {}: {}{}", path_of(name), errno_message(EIO), damage_advice));
+    throw UnreadableFileError(fmt::format("cannot read {}: {}", path_of(name), errno_message(EIO)));
   }
   if (!bytes) {
     throw_io_error(path_of(name), errno);

@@ -211,10 +211,13 @@ class NoSpaceError : public StoreError {
   using StoreError::StoreError;
 };
 
-// Thrown at startup if the log or a small file fails verification, or if the device fails to read a
-// file. A wrong permission and an unknown format are plain StoreErrors.
+// Thrown at startup if a file fails verification, or if the device fails to read it. A wrong
+// permission and an unknown format are plain StoreErrors.
 struct DamagedFileError : StoreError {
-  using StoreError::StoreError;
+  explicit DamagedFileError(const std::string& problem_, const char* advice = damage_advice)
+      : StoreError(problem_ + advice), problem(problem_) {}
+
+  std::string problem;
 };
 
 // Thrown if the device fails to read a file (EIO). The error may pass.
@@ -225,14 +228,6 @@ struct UnreadableFileError : DamagedFileError {
 // Thrown if a file was written by a build from before commit 75998533, where compatibility starts.
 struct EarlierFormatError : StoreError {
   explicit EarlierFormatError(const std::string& path);
-};
-
-// Thrown at startup if state.db fails verification.
-struct DamagedStateError : StoreError {
-  explicit DamagedStateError(const std::string& problem_)
-      : StoreError(problem_ + damage_advice), problem(problem_) {}
-
-  std::string problem;
 };
 
 // Thrown instead of loading a snapshot that does not fit in memory.

@@ -63,7 +63,11 @@ void with_read_errors_translated(
           directory.path_of(name) +
           " is open in another program; close that program (sqlite3, for example) and start again");
     }
-    if (error.is_corruption() || error.is_unreadable()) {
+    if (error.is_unreadable()) {
+      throw UnreadableFileError(
+          fmt::format("cannot read {}: {}", directory.path_of(name), error.what()));
+    }
+    if (error.is_corruption()) {
       on_corruption("is damaged: " + std::string(error.what()));
     }
     throw StoreError(fmt::format("cannot read {}: {}; fix the problem and start again",

@@ -6,7 +6,7 @@
 
 #include <string_view>
 
-// Tells a damaged small file from one that is intact but was written by another version.
+// Distinguishes a damaged small file from an intact one that another version has written.
 
 namespace graftd::store {
 

@@ -129,9 +129,6 @@ class Monitor {
   // Returns true while too few scrubs have passed since the latest damage or repair.
   bool is_on_probation() const { return probation_left_ > 0; }
 
-  // Returns the condition that `peer` has last reported to this leader.
-  Condition condition_of(const NodeId& peer) const;
-
   // Returns the peers to which the leader should send a snapshot, for their log or as a repair.
   std::vector<NodeId> snapshot_receivers() const;
   // Returns true if the leader may complete a snapshot at `index` for `peer`, for which it has
@@ -143,6 +140,7 @@ class Monitor {
  private:
   bool compares() const;
   std::size_t other_intact_voters() const;
+  Condition condition_of(const NodeId& peer) const;
   Condition impaired_condition() const;
   Condition reported_condition() const;
   std::string exposure_of(Fault fault) const;

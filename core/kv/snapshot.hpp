@@ -62,8 +62,8 @@ struct SnapshotChunk {
   std::vector<KeyVersion> changes{};  // The next part of the history, which is loaded after `kvs`.
   // The snapshot is the member's own state, whose large values stay in their files.
   bool is_rewrite = false;
-  // In the first chunk of a repair, the size of the whole state. Without room for that, nothing is
-  // written.
+  // In the first chunk of a large snapshot, a low estimate of the size of the whole state. Without
+  // room for that, nothing is written.
   std::uint64_t state_bytes = 0;
 };
 

@@ -986,8 +986,8 @@ void Replica::Impl::advance_snapshots(StepContext& ctx) {
     rewriter_.advance(ctx);
   }
   if (!is_replacing) {
+    fetcher_.save_restored(ctx);  // First, because under load a snapshot is always due.
     snapshots_.save_if_due(ctx);
-    fetcher_.save_restored(ctx);
   }
   snapshots_.compact_log(ctx, snapshot_sender_.log_needed_after(ctx.now.mono));
   snapshot_sender_.advance(ctx, !is_replacing);

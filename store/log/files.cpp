@@ -30,7 +30,7 @@ constexpr std::size_t wal_bytes_max = std::size_t{1} << 30;
 [[noreturn]] void throw_corruption(const DataDirectory& directory,
                                    const std::string& name,
                                    const std::string& problem) {
-  throw DamagedFileError(fmt::format("{} {}{}", directory.path_of(name), problem, damage_advice));
+  throw DamagedFileError(directory.path_of(name) + " " + problem);
 }
 
 // Files that were mixed up or edited are an operator's mistake, which no repair should hide.
@@ -85,18 +85,7 @@ void read_segment(const DataDirectory& directory,
                   std::uint64_t number,
                   const std::function<void()>& read) {
   const std::string name = segment_file(number);
-  const auto read_device = [&] {
-    try {
-      read();
-    } catch (const SqliteError& error) {
-      if (error.is_unreadable()) {
-        throw UnreadableFileError(fmt::format(
-            "cannot read {}: {}{}", directory.path_of(name), error.what(), damage_advice));
-      }
-      throw;
-    }
-  };
-  with_read_errors_translated(directory, name, read_device, [&](const std::string& problem) {
+  with_read_errors_translated(directory, name, read, [&](const std::string& problem) {
     throw_corruption(directory, name, problem);
   });
 }

@@ -86,8 +86,8 @@ IncarnationsFile read_incarnations_file(const DataDirectory& directory, raft::Id
   }
   if (!ends_with_checksum(*bytes)) {
     throw DamagedFileError(
-        directory.path_of(incarnations_file_name) +
-        " is damaged: it does not match its checksum. Restore an intact copy of the "
+        directory.path_of(incarnations_file_name) + " is damaged: it does not match its checksum",
+        ". Restore an intact copy of the "
         "whole directory as it was when the node last stopped; or delete this file, "
         "if you are sure that the directory was not restored from an older copy");
   }

@@ -24,7 +24,7 @@ namespace graftd::store::state {
 namespace {
 
 [[noreturn]] void throw_corruption(const DataDirectory& directory, const std::string& problem) {
-  throw DamagedStateError(directory.path_of("state.db") + " " + problem);
+  throw DamagedFileError(directory.path_of("state.db") + " " + problem);
 }
 
 void check_header(const DataDirectory& directory) {
@@ -297,7 +297,12 @@ std::unique_ptr<VerifiedState> open_and_verify_state(DataDirectory& directory,
 }
 
 std::optional<MembersFile> read_members_file(const DataDirectory& directory, StorageId owner) {
-  const std::string bytes = directory.read("members", std::size_t{1} << 20).value_or("");
+  std::string bytes;
+  try {
+    bytes = directory.read("members", std::size_t{1} << 20).value_or("");
+  } catch (const UnreadableFileError&) {
+    return std::nullopt;
+  }
   ByteReader in(bytes);
   const Digest checksum{in.fixed64()};
   const MembersFile file{kv::read_snapshot_metadata(in), in.boolean()};

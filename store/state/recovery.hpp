@@ -54,7 +54,7 @@ SnapshotRow read_snapshot_row(Statement& query);
 
 // Opens state.db, loads the snapshot except for its large values, and verifies all of it. Changes
 // the file only by rolling back an interrupted transaction. Reports damaged values in the result.
-// Throws DamagedStateError if the file is
+// Throws DamagedFileError if the file is
 // corrupt, belongs to a node or directory other than `identity`, or ends before `log_base`, the
 // position just before the Raft log's first entry. Throws StoreTooLargeError if the snapshot needs
 // more than `memory_max` bytes.

@@ -412,9 +412,9 @@ kv::Snapshot read_snapshot(DataDirectory& directory) {
   }
   const auto state = open_and_verify_state(directory, owner, {});
   if (!state->value_damage.empty()) {
-    throw DamagedStateError(fmt::format("a value of key {} is damaged: {}",
-                                        kv::quote_key(state->damaged_key),
-                                        state->value_damage));
+    throw DamagedFileError(fmt::format("a value of key {} is damaged: {}",
+                                       kv::quote_key(state->damaged_key),
+                                       state->value_damage));
   }
   return release_snapshot(*state);
 }

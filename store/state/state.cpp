@@ -119,6 +119,21 @@ bool can_replay(const DataDirectory& directory,
          file->metadata.position.index <= log::last_position(log).index;
 }
 
+StateStore open_with_retries(DataDirectory& directory,
+                             const log::LogStore& log,
+                             std::uint64_t memory_max,
+                             const std::function<bool(const std::string&)>& should_retry) {
+  while (true) {
+    try {
+      return StateStore::open(directory, log.identity(), log.base(), memory_max);
+    } catch (const UnreadableFileError& error) {
+      if (!should_retry || !should_retry(error.problem)) {
+        throw;
+      }
+    }
+  }
+}
+
 }  // namespace
 
 struct StateStore::Impl {
@@ -607,18 +622,21 @@ replica::RecoveredState Stores::release_recovered() {
   return {log.release_recovered(), std::move(snapshot), damage};
 }
 
-Stores open_stores(DataDirectory& directory, log::LogStore log, std::uint64_t memory_max) {
+Stores open_stores(DataDirectory& directory,
+                   log::LogStore log,
+                   std::uint64_t memory_max,
+                   const std::function<bool(const std::string&)>& should_retry) {
   const raft::Identity& identity = log.identity();
   const bool is_replayable = can_replay(directory, identity, log.recovered());
   std::optional<StateStore> state;
   std::optional<replica::DamageFound> damage;
   bool knows_users = true;
   try {
-    state = StateStore::open(directory, identity, log.base(), memory_max);
+    state = open_with_retries(directory, log, memory_max, should_retry);
     if (!state->value_damage().empty()) {
       damage = {integrity::Fault::values, state->value_damage()};
     }
-  } catch (const DamagedStateError& error) {
+  } catch (const DamagedFileError& error) {
     damage = {integrity::Fault::unreadable, error.problem};
     if (!is_replayable) {
       const std::optional<MembersFile> file = find_repairers(directory, identity, log.recovered());
@@ -656,7 +674,7 @@ bool verify_stores(DataDirectory& directory,
     const std::unique_ptr<VerifiedState> state =
         open_and_verify_state(directory, log->identity, base, memory_max);
     return end.index.value > 0 || state->row.metadata.position.index.value > 0;
-  } catch (const DamagedStateError&) {
+  } catch (const DamagedFileError&) {
     if (!can_replay(directory, log->identity, log->recovered) &&
         !find_repairers(directory, log->identity, log->recovered)) {
       throw;

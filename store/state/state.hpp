@@ -6,6 +6,7 @@
 #include "store/state/value_files.hpp"
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 
@@ -133,10 +134,12 @@ struct Stores {
 // Opens the snapshot store in `directory`, whose Raft log `log` is already open, and returns both.
 // If the log does not contain the snapshot's last entry, resets it to begin after the snapshot.
 // Damage is reported in the result if it is confined to values, if the log has all entries, or if
-// there is another voter. Otherwise throws StoreError.
+// there is another voter. Otherwise throws StoreError. A read error in state.db is damage unless
+// `should_retry`, which gets its description and may wait, returns true.
 Stores open_stores(DataDirectory& directory,
                    log::LogStore log,
-                   std::uint64_t memory_max = UINT64_MAX);
+                   std::uint64_t memory_max = UINT64_MAX,
+                   const std::function<bool(const std::string&)>& should_retry = {});
 
 // Runs the startup checks on the log and the snapshot in `directory` without changing any file,
 // and therefore not on a snapshot whose last transaction was interrupted.

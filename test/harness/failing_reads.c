@@ -1,5 +1,6 @@
 // A library for LD_PRELOAD that simulates read errors. While the file $FAILING_READS_FILE exists, a
-// read of a regular file fails with EIO if its result would contain the bytes of that file.
+// read of a regular file fails with EIO if its result would contain the bytes of that file. Any
+// read of a file whose sticky bit is set fails too.
 
 #define _GNU_SOURCE
 #include <errno.h>
@@ -16,6 +17,10 @@ static ssize_t filtered(int fd, void* bytes, ssize_t count) {
   struct stat status;
   if (count <= 0 || path == NULL || fstat(fd, &status) != 0 || !S_ISREG(status.st_mode)) {
     return count;
+  }
+  if ((status.st_mode & S_ISVTX) != 0) {
+    errno = EIO;
+    return -1;
   }
   const int control = open(path, O_RDONLY | O_CLOEXEC);
   if (control < 0) {

@@ -24,6 +24,7 @@
 #include <filesystem>
 #include <future>
 #include <optional>
+#include <thread>
 #include <utility>
 
 namespace graftd::node {
@@ -40,11 +41,10 @@ constexpr Duration quiet_period = std::chrono::seconds(2);
 // Longer than the time for which LocalMember works on a join.
 constexpr Duration join_query_timeout = std::chrono::seconds(4);
 // A read error counts as damage only if it lasts this long.
-constexpr Duration read_error_patience = std::chrono::seconds(10);
+constexpr Duration read_retry_timeout = std::chrono::seconds(10);
 constexpr Duration read_retry_interval = std::chrono::seconds(1);
 
-Record read_record_for_start(const store::DataDirectory& directory) {
-  Record record = read_or_assume_record(directory);
+Record require_finished_restore(const store::DataDirectory& directory, const Record& record) {
   if (record.stage == Record::Stage::restoring) {
     throw StartupError(1,
                        fmt::format("directory {} contains a partial restore because graftd restore "
@@ -54,9 +54,32 @@ Record read_record_for_start(const store::DataDirectory& directory) {
   return record;
 }
 
+void log_retry(const std::string& problem) {
+  logging::log_persistent_warning("data directory problem", {{"detail", "retrying: " + problem}});
+}
+
+store::state::Stores open_stores_with_retries(const Options& options,
+                                              store::DataDirectory& directory,
+                                              store::log::LogStore log) {
+  std::optional<Instant> first_error_at;
+  const auto should_retry = [&](const std::string& problem) {
+    if (!first_error_at) {
+      first_error_at = net::instant_now();
+    }
+    if (net::instant_now() - *first_error_at >= read_retry_timeout) {
+      return false;
+    }
+    log_retry(problem);
+    std::this_thread::sleep_for(read_retry_interval);
+    return true;
+  };
+  return store::state::open_stores(
+      directory, std::move(log), options.replica.store_memory_max, should_retry);
+}
+
 // Why a store cannot be opened.
 struct Damage {
-  std::string message;  // Ends with the remedy.
+  store::DamagedFileError error;
   bool may_pass = false;
   std::optional<store::log::Remains> remains{};
 };
@@ -101,7 +124,7 @@ class Opener {
     for (SurveyResult survey = take_survey();;) {
       auto [decision, explanation] = formation_.decide(view_, survey);
       if (decision.rule == Rule::await_repair || decision.rule == Rule::irreparable) {
-        explanation.detail += damage_->message;
+        explanation.detail += damage_->error.what();
       }
       save_record();
       tell_operator(decision, explanation);
@@ -155,27 +178,24 @@ class Opener {
   }
 
  private:
-  // Sets either `stored_` or `damage_`. Retries a failed read for `patience`.
-  void load(Duration patience = read_error_patience) {
-    const Instant deadline = net::instant_now() + patience;
+  // Sets either `stored_` or `damage_`. Retries a failed read for up to `timeout`.
+  void load(Duration timeout = read_retry_timeout) {
+    const Instant deadline = net::instant_now() + timeout;
     std::optional<store::log::LogStore> log = try_open_log();
     while (damage_ && damage_->may_pass && net::instant_now() < deadline) {
-      logging::log_persistent_warning("data directory problem",
-                                      {{"detail", "retrying: " + damage_->message}});
+      log_retry(damage_->error.problem);
       pause(read_retry_interval);
       log = try_open_log();
     }
     if (log) {
-      open(listen_during([&] {
-        return store::state::open_stores(
-            directory_, *std::move(log), options_.replica.store_memory_max);
-      }));
+      open(listen_during(
+          [&] { return open_stores_with_retries(options_, directory_, *std::move(log)); }));
       return claim();
     }
     const std::optional<store::log::Remains>& remains = damage_->remains;
     if (!remains || remains->owner.identity.node != options_.id ||
         remains->owner.identity.cluster.text.empty()) {
-      throw store::StoreError(damage_->message);
+      throw store::StoreError(damage_->error.what());
     }
     view_ = view_of_remains(directory_, *remains);
   }
@@ -184,14 +204,14 @@ class Opener {
     const std::uint64_t memory_max = loadable_log_bytes(options_);
     damage_.reset();
     try {
-      read_record(directory_);  // Throws if the record was only assumed.
+      formation_.confirm_record();
       return listen_during([&] {
         return store::log::LogStore::open(directory_, options_.id, next_incarnation(), memory_max);
       });
     } catch (const store::UnreadableFileError& error) {
-      damage_ = Damage{.message = error.what(), .may_pass = true};
+      damage_ = Damage{.error = error, .may_pass = true};
     } catch (const store::DamagedFileError& error) {
-      damage_ = Damage{.message = error.what()};
+      damage_ = Damage{.error = error};
     }
     damage_->remains =
         listen_during([&] { return store::log::read_remains(directory_, memory_max); });
@@ -206,8 +226,8 @@ class Opener {
     const Incarnation lost =
         std::max(next_incarnation(), leader.configuration.find(options_.id)->min_incarnation);
     store::log::repair(directory_, *damage_->remains, lost, {leader.last_term, leader.node});
-    write_record(directory_, machine_.record());
-    const std::string problem = damage_->message.substr(0, damage_->message.find(". "));
+    write_record(directory_, formation_.take_changed_record().value_or(machine_.record()));
+    const std::string problem = damage_->error.problem;
     load();
     if (stored_ && !stored_->recovered.damage) {
       stored_->recovered.damage = {integrity::Fault::log_file, problem, true};
@@ -473,7 +493,7 @@ class Opener {
   void force_new_cluster(const std::string& survey_errors) {
     if (const auto& damage = stored_->recovered.damage;
         damage && damage->fault == integrity::Fault::unreadable) {
-      throw store::DamagedStateError(damage->description);
+      throw store::DamagedFileError(damage->description);
     }
     if (store::log::keep_damaged_files(directory_)) {
       logging::log_warning(
@@ -568,8 +588,7 @@ Record read_record(const store::DataDirectory& directory) {
     store::throw_unknown_format(directory, record_file);
   }
   if (!record) {
-    throw store::DamagedFileError(directory.path_of(record_file) + " is damaged" +
-                                  store::damage_advice);
+    throw store::DamagedFileError(directory.path_of(record_file) + " is damaged");
   }
   // A copy of only etcd's part of the directory has the fence and no record.
   const bool has_had_store = record->stage == Record::Stage::restored ||
@@ -582,8 +601,6 @@ Record read_record(const store::DataDirectory& directory) {
 Record read_or_assume_record(const store::DataDirectory& directory) {
   try {
     return read_record(directory);
-  } catch (const store::UnreadableFileError&) {
-    throw;  // If the error passed, the node would run with the wrong record.
   } catch (const store::DamagedFileError&) {
     if (!store::log::LogStore::exists(directory)) {
       throw;
@@ -614,15 +631,25 @@ std::string claim_directory(store::DataDirectory& directory) {
 StoredFormation::StoredFormation(const Options& options, store::DataDirectory& directory)
     : options_(options),
       directory_(directory),
-      saved_(read_record_for_start(directory)),
-      machine_(make_formation_settings(options,
-                                       !etcd_database().empty() || saved_.etcd_member_id != 0 ||
-                                           saved_.has_chosen_members ||
-                                           (saved_.stage == Record::Stage::ordinary &&
-                                            store::log::LogStore::exists(directory))),
-               saved_) {
+      saved_(require_finished_restore(directory, read_or_assume_record(directory))),
+      machine_(start_machine()) {}
+
+formation::Formation StoredFormation::start_machine() {
+  const bool has_members =
+      !etcd_database().empty() || saved_.etcd_member_id != 0 || saved_.has_chosen_members ||
+      (saved_.stage == Record::Stage::ordinary && store::log::LogStore::exists(directory_));
+  formation::Formation machine(make_formation_settings(options_, has_members), saved_);
   if (saved_.has_obsolete_store()) {
-    store::state::remove_stores(directory);
+    store::state::remove_stores(directory_);
+  }
+  return machine;
+}
+
+void StoredFormation::confirm_record() {
+  const Record record = read_record(directory_);
+  if (record != saved_) {
+    saved_ = require_finished_restore(directory_, record);
+    machine_ = start_machine();
   }
 }
 
@@ -647,7 +674,7 @@ OpenedStore open_store(const Options& options, StoredFormation& formation) {
 }
 
 void check_store(const Options& options, store::DataDirectory& directory) {
-  const Record record = read_record_for_start(directory);
+  const Record record = require_finished_restore(directory, read_or_assume_record(directory));
   const bool has_log = !record.has_obsolete_store() && store::log::LogStore::exists(directory);
   const auto refuse = [&](Rule rule) {
     throw StartupError(1, explain({rule}, {}, record, options, "").detail);

@@ -54,6 +54,10 @@ class StoredFormation {
   // Returns the record if it has changed since the previous call.
   std::optional<formation::Record> take_changed_record();
 
+  // Starts over if the stored record is not the one that was assumed during a read error. Throws as
+  // the constructor and read_record() do.
+  void confirm_record();
+
   formation::Formation& machine() { return machine_; }
 
   store::DataDirectory& directory() { return directory_; }
@@ -62,6 +66,8 @@ class StoredFormation {
   std::string etcd_database() const;
 
  private:
+  formation::Formation start_machine();
+
   const Options& options_;
   store::DataDirectory& directory_;
   formation::Record saved_;

@@ -41,7 +41,7 @@ struct SnapshotWritten {
   Duration elapsed{};       // How long the write took. Only reported in events.
   std::uint64_t bytes = 0;  // The size of the write. Only reported in events.
   // Nothing was written, because the disk is full. Only a write that can be given up may end so:
-  // that of a repair, or a chunk other than the first.
+  // a chunk that has `state_bytes`, or a chunk other than the first.
   bool lacks_space = false;
   // Nothing was written because of the damage that a preceding DamageFound has reported.
   bool has_failed = false;

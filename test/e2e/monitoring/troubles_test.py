@@ -327,7 +327,8 @@ class RequestLogs(unittest.TestCase):
                 "success": [{"request_range": {"key": "YXBwLw==", "range_end": "YXBwMA=="}}]}))
 
             def logged():
-                lines = [line for line in map(json.loads, member.log().splitlines()) if "app/" in line.get("key", "")]
+                lines = [line for line in map(json.loads, member.log().splitlines())  # A slow disk adds warnings.
+                         if "app/" in line.get("key", "") and line["msg"] != "slow request"]
                 return lines if len(lines) == 5 else None
             lines = wait_until("five lines", logged)
             self.assertCountEqual([(line["msg"], line["method"], line.get("range_end"), line["status"])

@@ -121,6 +121,20 @@ class DamagedLog(unittest.TestCase):
             self.assertEqual(REPLACED in member.last_log(), lasts)
         self.assert_readmitted(member)
 
+    def test_a_read_error_in_the_state_or_a_small_file_prevents_no_start(self):
+        member = self.form()[2]
+        for name, lasts in itertools.product(("state.db", "formation"), (False, True)):
+            member.halt().fail_reads()
+            member.file(name).chmod(0o1600)
+            wait_message(member.start(), "retrying")
+            if lasts:
+                wait_message(member, "repaired this member")
+            else:
+                member.file(name).chmod(0o600)
+            member.header()
+            self.assertEqual("repaired this member" in member.last_log(), lasts, name)
+        self.assert_readmitted(member)
+
     def test_one_failed_read_anywhere_in_the_log_is_not_damage(self):
         member = self.form()[2]
         for number in range(60):

@@ -2,7 +2,6 @@
 
 import fcntl
 import os
-import pathlib
 import shutil
 import struct
 import subprocess
@@ -11,6 +10,7 @@ import time
 
 from e2e.repair.damage_test import LARGE, SMALL, DamageTest, files, report, wait_saved
 from harness import GRAFTD, wait_until
+from harness.disks import preloading
 
 SMALL_FILES = ("identity", "incarnations", "formation", "members")
 BLOCK_BYTES = 4096
@@ -59,11 +59,8 @@ class Device(DamageTest):
         self.assert_repaired_on_disk(member, len(places) + 1)
 
     def test_an_unreadable_small_file_is_written_again(self):
-        library = self.enterContext(tempfile.TemporaryDirectory()) + "/unreadable.so"
-        source = pathlib.Path(__file__).with_name("unreadable.c")
-        subprocess.run(["cc", "-shared", "-fPIC", "-o", library, source], check=True)
-        member, = self.form(1, LD_PRELOAD=library,
-                            ASAN_OPTIONS=os.getenv("ASAN_OPTIONS", "") + ":verify_asan_link_order=0")
+        directory = self.enterContext(tempfile.TemporaryDirectory())
+        member, = self.form(1, **preloading(directory, "failing_reads"), FAILING_READS_FILE=os.devnull)
         for repairs, name in enumerate(SMALL_FILES, 1):
             os.chmod(member.data_file(name), 0o1600)
             self.assert_repaired_on_disk(member, repairs)

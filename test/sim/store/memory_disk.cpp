@@ -1,6 +1,7 @@
 #include "test/sim/store/memory_disk.hpp"
 
 #include <algorithm>
+#include <exception>
 #include <utility>
 
 namespace graftd::sim {
@@ -87,7 +88,11 @@ bool MemoryDisk::should_fail() {
     capture_crash_image();
   }
   if (calls_until_failure_ > 0 && --calls_until_failure_ == 0) {
-    failed_ = true;
+    // SQLite reports no error of the ROLLBACK that follows an exception. It keeps the journal and
+    // rolls back again, so the server may continue, and the other checks apply to the result.
+    if (std::uncaught_exceptions() == 0) {
+      failed_ = true;
+    }
     return true;
   }
   return dead_;

@@ -172,6 +172,8 @@ test("in a 2–3 split only the majority accepts writes", { skip }, () =>
     await student.reads("#latest-incident", `${leader}.*took over`);
     await student.reads(".now", "partition|split|cut off");
     await page.reload();
+    await page.waitForSelector('.nodes [data-member="node4"]'); // The faults can arrive before the members.
+    await waitForLeader(page);
     await student.reads("#faults", "^split: [node\\d, ]+ \\| [node\\d, ]+$");
     await until("draw both ends of six links", async () => (await page.locator(".cut").count()) === 12);
     await page.click('#tabs [data-view="story"]');
