@@ -55,7 +55,7 @@ for group in "$@"; do
     programs)
       required+=(prometheus:promtool)
       optional+=(patroni python3-etcd postgresql python3-etcd3gw python3-etcd3 jq:jq nodejs:node npm:npm
-        golang-go:go golang-github-hashicorp-raft-dev rclone:rclone)
+        golang-go:go golang-github-hashicorp-raft-dev golang-etcd-server-dev rclone:rclone)
       ;;
     manifests) required+=(python3-yaml:yaml.py) ;;
     package) required+=(debhelper:dh) ;;

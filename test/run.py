@@ -231,6 +231,8 @@ SUITES = [
                        environment={"GRAFTD_MODEL_CHECK_SECONDS": "60", **NO_ALARMS}), ("e2e",), targets=E2E_PROGRAMS),
     Suite("call-lifecycle", "compatibility", "how calls begin and end at starts, stops and denials, on graftd and etcd",
           pytest_suite("call-lifecycle", "test/compat/call_lifecycle_test.py", timeout_s=900), ("e2e",)),
+    Suite("service", "compatibility", "every service state on every surface, and with etcd's Go client",
+          pytest_suite("service", "test/compat/service_test.py", WORKERS, timeout_s=900), ("e2e", "programs")),
     Suite("restarts", "simulation", "1,000 restarts with random data, and clients that call as soon as a port opens",
           pytest_suite("restarts", "test/e2e/replication/restart_test.py", WORKERS,
                        environment={"GRAFTD_RESTARTS": "1000", **NO_ALARMS}), ("e2e",)),

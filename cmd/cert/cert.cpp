@@ -171,19 +171,22 @@ std::string execute(const Options& options, const CertificateDirectory& director
 void print_certificates(const std::vector<tls::CertificateInfo>& certificates, bool as_json) {
   constexpr std::array kinds = {"authority", "member", "server", "client"};
   std::vector<cli::Row> rows = {{"NAME", "KIND", "EXPIRES", "ISSUER", "HOSTS"}};
-  for (const auto& [subject, issuer, not_after] : certificates) {
+  for (const auto& [subject, issuer, validity] : certificates) {
     const std::string kind = kinds.at(static_cast<std::size_t>(subject.kind));
     std::string hosts;
     for (const std::string& host : subject.hosts) {
       hosts += (hosts.empty() ? "" : ",") + host;
     }
-    rows.push_back(
-        {subject.name, kind, tls::format_day(not_after), issuer, hosts.empty() ? "-" : hosts});
+    rows.push_back({subject.name,
+                    kind,
+                    tls::format_day(validity.not_after),
+                    issuer,
+                    hosts.empty() ? "-" : hosts});
     if (as_json) {
       std::cout << boost::json::serialize(boost::json::object{
                        {"name", subject.name},
                        {"kind", kind},
-                       {"expires_at", tls::format_day(not_after)},
+                       {"expires_at", tls::format_day(validity.not_after)},
                        {"authority", issuer},
                        {"hosts", boost::json::array(subject.hosts.begin(), subject.hosts.end())}})
                 << "\n";
@@ -197,7 +200,7 @@ void print_certificates(const std::vector<tls::CertificateInfo>& certificates, b
 bool warn_about_expiry(const std::vector<tls::CertificateInfo>& certificates) {
   bool has_warned = false;
   for (const tls::CertificateInfo& certificate : certificates) {
-    if (const std::string warning = tls::expiry_warning(certificate.not_after, std::time(nullptr));
+    if (const std::string warning = tls::expiry_warning(certificate.validity, std::time(nullptr));
         !warning.empty()) {
       std::cerr << "graftd cert: the certificate of " << escape_controls(certificate.subject.name)
                 << " " << warning << "\n";
@@ -269,7 +272,7 @@ void add_cert_command(cli::Command& graftd) {
        .summary = "list the certificates and their expiry dates",
        .description =
            "DIR can also be the directory of one node or client. The exit code is 1 if a "
-           "certificate expires within 30 days.",
+           "certificate is overdue for renewal.",
        .examples = "graftd cert show certs"});
 
   cli::Command& renew = cert.add_command(

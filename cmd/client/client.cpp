@@ -60,7 +60,9 @@ void run_and_redraw(const Subcommand& subcommand, const Context& context) {
 }
 
 // Implements -w: repeats a read-only subcommand until the process is killed.
-[[noreturn]] void run_repeatedly(const Subcommand& subcommand, Context& context) {
+[[noreturn]] void run_repeatedly(const Subcommand& subcommand,
+                                 Context& context,
+                                 bool is_login_pending) {
   const bool is_read_form = context.operands.empty() || subcommand.spec.commands.empty();
   if (!subcommand.is_read_only || !is_read_form) {
     throw cli::UsageError(
@@ -75,6 +77,9 @@ void run_and_redraw(const Subcommand& subcommand, const Context& context) {
       context.streams.out << std::flush;
     }
     std::this_thread::sleep_until(next);
+    if (is_login_pending) {
+      is_login_pending = log_in_with_flags(context) == exit_unavailable;
+    }
   }
 }
 
@@ -129,12 +134,14 @@ int run_with_options(const Options& options, const cli::Invocation& invocation) 
                   .reporter = reporter,
                   .streams = streams};
   // revert logs in through the etcd API.
-  if (const auto failure =
-          subcommand.run == run_revert ? std::nullopt : log_in_with_flags(context)) {
+  const auto failure = subcommand.run == run_revert ? std::nullopt : log_in_with_flags(context);
+  // A login needs a quorum. Without one, status shows what the members tell anyone.
+  const bool is_login_pending = failure == exit_unavailable && subcommand.run == run_status;
+  if (failure && !is_login_pending) {
     return *failure;
   }
   if (options.repeat_interval) {
-    run_repeatedly(subcommand, context);
+    run_repeatedly(subcommand, context, is_login_pending);
   }
   const int exit_code = run_subcommand(subcommand, context);
   if (const std::uint64_t lost = reporter.finish(vizor_flush_timeout); lost > 0) {

@@ -6,7 +6,6 @@
 #include "net/health/member_report.hpp"
 #include "net/http/served_by_header.hpp"
 #include "net/loop/clock.hpp"
-#include "net/service/errors.hpp"
 #include "viz/diagnosis/finding.hpp"
 #include "viz/diagnosis/verdict.hpp"
 
@@ -37,10 +36,12 @@ struct EndpointStatus {
   // The findings that name this member or none of the members that responded, worst first.
   std::vector<viz::diagnosis::Finding> findings{};
   std::optional<health::MemberReport> report{};
-  std::string id{};          // From the status or the member list; empty if unknown.
-  bool is_left_out = false;  // The node was not asked, because it may not receive the credentials.
-  bool is_starting = false;
+  std::string id{};           // From the status or the member list; empty if unknown.
+  bool is_left_out = false;   // The node was not asked, because it may not receive the credentials.
+  unsigned error_status = 0;  // The HTTP status, if `error` comes from a graftd node.
   bool has_expired_certificate = false;
+
+  bool has_answered() const { return error.empty() || report; }
 };
 
 EndpointStatus parse_status(const HostPort& endpoint, const cli::HttpResult& result) {
@@ -51,8 +52,8 @@ EndpointStatus parse_status(const HostPort& endpoint, const cli::HttpResult& res
       node.is_left_out = result.error().is_withheld;
       node.has_expired_certificate =
           result.error().certificate_problem == tls::CertificateProblem::remote_expired;
-    } else {
-      node.is_starting = service::is_starting_error(cli::error_message(*result));
+    } else if (http::is_from_node(*result)) {
+      node.error_status = result->status;
     }
     return node;
   }
@@ -67,20 +68,22 @@ EndpointStatus parse_status(const HostPort& endpoint, const cli::HttpResult& res
   return node;
 }
 
+Duration status_timeout(const Context& context) {
+  return context.options.has_explicit_timeout ? context.options.timeout : std::chrono::seconds(1);
+}
+
 void fetch_statuses(Context& context,
                     const std::vector<HostPort>& endpoints,
                     std::vector<EndpointStatus>& nodes) {
-  const Duration timeout =
-      context.options.has_explicit_timeout ? context.options.timeout : std::chrono::seconds(1);
   const std::vector<cli::HttpResult> results =
-      context.cluster.get_from_each(endpoints, "/v1/status", timeout);
+      context.cluster.get_from_each(endpoints, "/v1/status", status_timeout(context));
   for (std::size_t i = 0; i < endpoints.size(); ++i) {
     nodes.push_back(parse_status(endpoints[i], results[i]));
   }
 }
 
 bool names_member(const viz::diagnosis::Finding& finding, const EndpointStatus& node) {
-  return std::ranges::count(finding.members, node.id) > 0;
+  return std::ranges::count(finding.members, node.report ? node.report->id : node.id) > 0;
 }
 
 // A member with an expired certificate cannot return its report, so the handshake is the evidence.
@@ -110,13 +113,32 @@ void add_expired_certificates(std::vector<EndpointStatus>& nodes,
 
 std::int64_t wall_time_us() { return net::timestamps_now().wall.time_since_epoch().count(); }
 
+// Gets a public report from a node that has no status yet, or at which --user could not log in.
+void fetch_public_report(Context& context, EndpointStatus& node) {
+  const bool lacks_login = node.error_status == 401 && !context.options.credentials.user.empty();
+  if (node.error_status != 503 && !lacks_login) {
+    return;
+  }
+  const cli::HttpResult result =
+      context.cluster
+          .get_from_each({node.address}, health::public_health_target, status_timeout(context))
+          .front();
+  if (result.has_value()) {
+    node.report = health::report_in_health(
+        result->body, node.id.empty() ? node.endpoint : node.id, wall_time_us());
+  }
+  if (lacks_login) {
+    node.error = node.endpoint + ": the full status needs a login";
+  }
+}
+
 // All reports are current, because the members have just returned them.
 viz::diagnosis::Verdict judge_members(const std::vector<EndpointStatus>& nodes) {
   const std::int64_t now_us = wall_time_us();
   std::set<std::pair<std::string, std::string>> seen;
   std::vector<health::MemberReport> reports;
   for (const EndpointStatus& node : nodes) {
-    if (node.report && seen.emplace(node.report->cluster, node.id).second) {
+    if (node.report && seen.emplace(node.report->cluster, node.report->id).second) {
       reports.emplace_back(*node.report).observed_us = now_us;
     }
   }
@@ -127,11 +149,11 @@ void assign_findings(std::vector<EndpointStatus>& nodes,
                      const std::vector<viz::diagnosis::Finding>& findings) {
   for (const viz::diagnosis::Finding& finding : findings) {
     const auto is_named = [&](const EndpointStatus& node) {
-      return node.error.empty() && names_member(finding, node);
+      return node.has_answered() && names_member(finding, node);
     };
     const bool names_none = std::ranges::none_of(nodes, is_named);
     for (EndpointStatus& node : nodes) {
-      if (node.error.empty() && (names_none || is_named(node))) {
+      if (node.has_answered() && (names_none || is_named(node))) {
         node.findings.push_back(finding);
       }
     }
@@ -166,8 +188,8 @@ std::string_view format_problem(const EndpointStatus& node,
   if (verdict.members.contains(node.id)) {
     standing = verdict.members.at(node.id);
   }
-  if (node.is_starting) {
-    return "starting";
+  if (node.report && node.report->is_public) {
+    return describe(viz::diagnosis::standing_of(node.report->service));
   }
   if (node.is_left_out && standing == Standing::unreported) {
     return "left out";
@@ -178,13 +200,11 @@ std::string_view format_problem(const EndpointStatus& node,
                finding.cause != viz::diagnosis::CauseCode::failing_client &&
                names_member(finding, node);
       });
-  return worst != node.findings.end() && (standing >= Standing::unreported ||
-                                          worst->cause == viz::diagnosis::CauseCode::data_corrupt)
-             ? name_of(worst->cause)
-             : describe(standing);
+  return worst != node.findings.end() && standing >= Standing::unreported ? name_of(worst->cause)
+                                                                          : describe(standing);
 }
 
-// Returns the usage and the quota, such as "12.5/4096MiB", or "-" if the node reports no quota.
+// Returns the usage and the quota, such as "12.5/4096MiB", or "-" if either is unknown.
 std::string format_quota(const EndpointStatus& node) {
   const auto mebibytes = [&](const char* name) {
     const boost::json::value* bytes =
@@ -194,7 +214,7 @@ std::string format_quota(const EndpointStatus& node) {
                : 0;
   };
   const double quota = mebibytes("quota_bytes");
-  if (quota <= 0) {
+  if (quota <= 0 || (node.report && !node.report->knows_its_data())) {
     return "-";
   }
   const int decimals = quota == std::floor(quota) ? 0 : 1;
@@ -212,16 +232,22 @@ std::string format_status_table(const cli::Streams& streams,
     for (const char* name : {"id", "role", "term", "leader", "commit_index"}) {
       row.push_back(cli::field_text(node.status, name));
     }
+    if (node.report && !node.report->knows_its_data()) {
+      row.back() = "-";  // The member learns the commit index from a leader.
+    }
     if (!node.id.empty()) {
       row[1] = node.id;
     }
+    if (node.report && node.report->role == "learner") {
+      row[2] = node.report->role;
+    }
     row.push_back(format_quota(node));
-    row.push_back(node.report ? node.report->version : "-");
+    row.push_back(node.report && !node.report->is_public ? node.report->version : "-");
     row.emplace_back(format_problem(node, verdict));
     std::optional<cli::Color> color;
     if (!node.error.empty()) {
       color = cli::Color::red;
-    } else if (!row.back().empty()) {
+    } else if (!row.back().empty() && row.back() != describe(viz::diagnosis::Standing::joining)) {
       color = cli::Color::yellow;
     } else if (row[2] == "leader") {
       color = cli::Color::green;
@@ -251,6 +277,9 @@ std::string format_status_json(const std::vector<EndpointStatus>& nodes,
       entry["status"] = node.status;
     } else {
       entry["error"] = node.error;
+    }
+    if (node.report) {
+      entry["service"] = graftd::name_of(node.report->service.state());
     }
     boost::json::array findings;
     for (const viz::diagnosis::Finding& finding : node.findings) {
@@ -360,6 +389,9 @@ int run_status(Context& context) {
   const boost::json::array members = fetch_local_members(context, nodes);
   fetch_other_statuses(context, members, nodes);
   identify_failed_nodes(members, nodes);
+  for (EndpointStatus& node : nodes) {
+    fetch_public_report(context, node);
+  }
   viz::diagnosis::Verdict verdict = judge_members(nodes);
   add_expired_certificates(nodes, verdict);
   std::string errors;
@@ -374,19 +406,20 @@ int run_status(Context& context) {
   for (EndpointStatus& node : nodes) {
     node.incident = incidents.fetch_latest(node.address, node.status);
   }
-  const auto failed_count = static_cast<std::size_t>(
-      std::ranges::count_if(nodes, [](const EndpointStatus& node) { return !node.error.empty(); }));
+  const bool has_answer = std::ranges::any_of(nodes, &EndpointStatus::has_answered);
   if (context.options.output == OutputFormat::json) {
     context.streams.out << format_status_json(nodes, verdict);
-  } else if (failed_count < nodes.size() || !verdict.findings.empty()) {
+  } else if (has_answer || !verdict.findings.empty()) {
     cli::write_verbatim(context.streams.out, format_status_table(context.streams, nodes, verdict));
     context.streams.out << "\n"
                         << format_headline(verdict) << "\n"
                         << format_findings(verdict.findings) << format_incidents(nodes);
   }
   context.streams.err << errors;
-  const bool is_healthy = failed_count == 0 && !verdict.needs_action;
-  if (failed_count == nodes.size()) {
+  const bool is_healthy =
+      !verdict.needs_action &&
+      std::ranges::all_of(nodes, [](const EndpointStatus& node) { return node.error.empty(); });
+  if (!has_answer) {
     return exit_unavailable;
   }
   return is_healthy ? 0 : exit_failure;

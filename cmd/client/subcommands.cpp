@@ -290,8 +290,8 @@ std::vector<Subcommand> make_subcommands() {
         .description =
             "-cluster also shows the members that are not in -endpoints, and -o json shows every "
             "field. The exit code is 0 "
-            "if all members serve, 1 if there is a problem or the state is unknown, and 3 if no "
-            "endpoint responds.",
+            "if all members serve or are joining, 1 if there is a problem or the state is unknown, "
+            "and 3 if no endpoint responds.",
         .examples = "graftd client status -cluster\n"
                     "graftd client -endpoints 127.0.0.1:11000,127.0.0.1:11001 status -w"},
        run_status,

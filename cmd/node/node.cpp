@@ -109,10 +109,11 @@ int run_node(const Options& initial_options) {
     raise_fd_limit(options);
     load_certificates(options);
     StoredFormation formation(options, directory);
+    Process process(options);
     std::optional<int> exit_code;
     while (!exit_code) {
       exit_immediately_on_signal();
-      exit_code = Process(options).run(formation);
+      exit_code = process.run(formation);
     }
     record_exit(*exit_code == 0 ? std::string(clean_exit)
                                 : fmt::format("exited with code {}", *exit_code));

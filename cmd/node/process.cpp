@@ -3,13 +3,14 @@
 #include "cmd/cli/flag_values.hpp"
 #include "cmd/cli/logging/log.hpp"
 #include "cmd/cli/logging/recurring_warnings.hpp"
+#include "cmd/node/monitoring/metrics.hpp"
 #include "cmd/node/options/sizing.hpp"
 #include "cmd/node/running_node.hpp"
 #include "cmd/node/serving/auth.hpp"
 #include "cmd/node/serving/client_server.hpp"
 #include "core/duration.hpp"
+#include "core/replica/base/errors.hpp"
 #include "net/loop/clock.hpp"
-#include "net/service/errors.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
@@ -22,7 +23,9 @@
 #include <chrono>
 #include <csignal>
 #include <future>
+#include <list>
 #include <optional>
+#include <pthread.h>
 #include <string>
 #include <utility>
 
@@ -37,17 +40,17 @@ constexpr Duration progress_interval_min = std::chrono::seconds(3);
 constexpr Duration progress_interval_max = std::chrono::minutes(1);
 
 // A starting member has no health report. The text of a warning is constant, and reveals no name.
-kv::Error explain_start() {
-  kv::Error error = service::starting_error();
+kv::Error explain_start(Service service) {
+  kv::Error error = replica::unavailable_error(service.state());
   for (const auto& warning : logging::recurring_warnings().list(net::instant_now())) {
     error.message += fmt::format("; it keeps reporting \"{}\"", warning.latest.text);
   }
   return error;
 }
 
-http::Response starting_response() {
+http::Response starting_response(Service service) {
   return http::json_error(
-      503, "unavailable", explain_start().message, {.leader = {}, .retryable = true});
+      503, "unavailable", explain_start(service).message, {.leader = {}, .retryable = true});
 }
 
 // What a starting node is doing, for its log.
@@ -72,10 +75,10 @@ const char* recovery_stage_name(const kv::StatusResponse& status) {
   if (!status.leader) {
     return "waiting for a leader";
   }
-  if (status.integrity.condition > Condition::degraded) {
+  if (status.service.is_withdrawn()) {
     return "waiting for a repair, which can need the other voters to run";
   }
-  if (status.caught_up) {
+  if (status.service.has(ServiceState::awaiting_voters)) {
     return "waiting for the other voters to join";
   }
   return "catching up with the leader";
@@ -89,14 +92,31 @@ StartStage recovery_stage(const kv::StatusResponse& status) {
                       std::max(status.last_index, status.recent_leader_commit).value)};
 }
 
+// Leaves the memory to the operating system, so that freeing it does not delay the exit.
+void abandon(kv::StateMachine store) {
+  // The list is never destroyed, and stays reachable so that LeakSanitizer does not report it.
+  static auto* const abandoned = new std::list<kv::StateMachine>();
+  abandoned->push_back(std::move(store));
+}
+
 }  // namespace
+
+// The state that outlives a run.
+struct Process::Lasting {
+  explicit Lasting(const Options& node_options) : options(node_options), ports(node_options) {}
+
+  const Options options;
+  ClientPorts ports;
+  Condition condition = Condition::intact;
+  std::optional<kv::StateMachine> old_store;  // The next run frees it while it answers probes.
+};
 
 // Owns what exists before the store is open, mainly the event loop and the client port, and
 // forwards the port's requests to the RunningNode once there is one.
-class Process::Impl {
+class Process::Run {
  public:
-  explicit Impl(const Options& options)
-      : options_(options), client_server_(loop_, options_, http_callbacks()) {}
+  explicit Run(Lasting& lasting)
+      : lasting_(lasting), client_server_(loop_, options_, lasting.ports, http_callbacks()) {}
 
   std::optional<int> run(StoredFormation& formation, asio::signal_set& stop_signals);
 
@@ -104,9 +124,13 @@ class Process::Impl {
   void start_node(OpenedStore opened, StoredFormation& formation);
   void log_progress_after(Duration delay, const store::DataDirectory& directory);
   HttpCallbacks http_callbacks();
+  http::Response metrics() const;
   void audit(const auth::AuditRecord& record);
 
-  const Options options_;
+  Lasting& lasting_;
+  const Options& options_ = lasting_.options;
+  const Service initial_service_ =
+      assess_service({.condition = lasting_.condition, .is_store_open = false});
   Liveness liveness_;
   std::atomic<bool> opening_ = true;  // For the HTTP threads, which must not read node_.
   asio::io_context loop_{1};
@@ -119,13 +143,15 @@ class Process::Impl {
 
 // The loop runs on this thread from the start, while another thread opens the store. A request that
 // waited in its socket instead would be executed long after its client had given up.
-std::optional<int> Process::Impl::run(StoredFormation& formation, asio::signal_set& stop_signals) {
-  liveness_.member->stage = etcd::StartStage::loading;
+std::optional<int> Process::Run::run(StoredFormation& formation, asio::signal_set& stop_signals) {
+  client_server_.publish(initial_service_);
   client_server_.start();
   log_progress_after(progress_interval_min, formation.directory());
   std::packaged_task<OpenedStore()> open([&] { return open_store(options_, formation); });
   std::future<OpenedStore> opened = open.get_future();
   const std::jthread opener([&] {
+    pthread_setname_np(pthread_self(), "graftd-open");
+    lasting_.old_store.reset();
     open();
     asio::post(loop_, [&] {
       start_node(opened.get(), formation);
@@ -135,21 +161,25 @@ std::optional<int> Process::Impl::run(StoredFormation& formation, asio::signal_s
   });
   loop_.run();
   if (node_->exit_code()) {
-    node_->abandon_store();
+    abandon(node_->release_store());
+  } else {
+    const bool reloads = node_->status().service.has(ServiceState::reloading);
+    lasting_.condition = reloads ? Condition::reloading : Condition::intact;
+    lasting_.old_store = node_->release_store();
   }
   return node_->exit_code();
 }
 
-void Process::Impl::start_node(OpenedStore opened, StoredFormation& formation) {
+void Process::Run::start_node(OpenedStore opened, StoredFormation& formation) {
   node_.emplace(
       options_, std::move(opened), formation, loop_, client_server_, requests_, liveness_);
   opening_ = false;
 }
 
-void Process::Impl::log_progress_after(Duration delay, const store::DataDirectory& directory) {
+void Process::Run::log_progress_after(Duration delay, const store::DataDirectory& directory) {
   progress_timer_.expires_after(delay);
   progress_timer_.async_wait([this, delay, &directory](boost::system::error_code /*error*/) {
-    if (node_ && !node_->status().is_recovering) {
+    if (node_ && !node_->status().is_recovering()) {
       return;
     }
     const StartStage stage = node_ ? recovery_stage(node_->status()) : opening_stage(directory);
@@ -162,7 +192,7 @@ void Process::Impl::log_progress_after(Duration delay, const store::DataDirector
   });
 }
 
-HttpCallbacks Process::Impl::http_callbacks() {
+HttpCallbacks Process::Run::http_callbacks() {
   HttpCallbacks callbacks{
       .now = net::instant_now,
       .last_tick = [this] { return opening_ ? net::instant_now() : liveness_.last_tick.load(); },
@@ -175,15 +205,11 @@ HttpCallbacks Process::Impl::http_callbacks() {
               return node_->start_request(
                   std::move(request), deadline, std::move(origin), std::move(done));
             }
-            done({{}, explain_start(), {}, {}, {}});
+            done({{}, explain_start(initial_service_), {}, {}, {}});
           },
       .chaos = {},
-      .metrics =
-          [this](const http::Responder& respond) {
-            respond(node_ ? node_->metrics() : starting_response());
-          },
-      .audit = [this](const auth::AuditRecord& record) { audit(record); },
-      .leader_contact = [this] { return liveness_.leader_contact.load(); }};
+      .metrics = [this](const http::Responder& respond) { respond(metrics()); },
+      .audit = [this](const auth::AuditRecord& record) { audit(record); }};
   callbacks.estimate_response_bytes = [this](const kv::Request& request) {
     return node_ ? node_->estimate_response_bytes(request) : 0;
   };
@@ -193,14 +219,23 @@ HttpCallbacks Process::Impl::http_callbacks() {
   callbacks.health = [this](bool with_names) { return liveness_.report.get(with_names); };
   if (options_.chaos) {
     callbacks.chaos = [this](const http::Request& request, const http::Responder& respond) {
-      respond(node_ ? node_->chaos(request) : starting_response());
+      respond(node_ ? node_->chaos(request) : starting_response(initial_service_));
     };
   }
   return callbacks;
 }
 
+// As on etcd, a member that has not started has no metrics, so that it counts as down.
+http::Response Process::Run::metrics() const {
+  if (node_) {
+    return node_->metrics();
+  }
+  return initial_service_.is_withdrawn() ? render_service_metric(initial_service_)
+                                         : starting_response(initial_service_);
+}
+
 // Called on any thread.
-void Process::Impl::audit(const auth::AuditRecord& record) {
+void Process::Run::audit(const auth::AuditRecord& record) {
   asio::post(loop_, [this, line = log_audit_record(record)] {
     if (node_) {
       node_->emit(line);
@@ -208,17 +243,16 @@ void Process::Impl::audit(const auth::AuditRecord& record) {
   });
 }
 
-Process::Process(const Options& options) : impl_(std::make_unique<Impl>(options)) {}
+Process::Process(const Options& options) : lasting_(std::make_unique<Lasting>(options)) {}
 
 Process::~Process() = default;
 
-// The node cannot act on a signal once its loop has stopped, and freeing a large store takes
-// seconds. A second set therefore collects the signals, so that a restart never loses one.
+// The node cannot act on a signal once its loop has stopped, and joining its threads takes
+// time. A second set therefore collects the signals, so that a restart never loses one.
 std::optional<int> Process::run(StoredFormation& formation) {
   asio::io_context signal_loop;
   asio::signal_set stop_signals(signal_loop);
-  std::optional<int> exit_code = impl_->run(formation, stop_signals);
-  impl_.reset();
+  std::optional<int> exit_code = Run(*lasting_).run(formation, stop_signals);
   stop_signals.async_wait(
       [&](boost::system::error_code, int) { exit_code = exit_code.value_or(0); });
   signal_loop.poll();

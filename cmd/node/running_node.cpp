@@ -22,7 +22,6 @@
 #include <csignal>
 #include <cstdlib>
 #include <fstream>
-#include <list>
 #include <utility>
 
 namespace graftd::node {
@@ -237,7 +236,7 @@ void RunningNode::start(OpenedStore& opened) {
   auth_.start(known_auth);
   member_.connect(std::move(opened.known_members));
   member_.publish(*liveness_.member);
-  refresh_members();
+  publish_service();
   operator_log_.start(current_members(replica_, member_.known_members()),
                       replica_.configuration_index(),
                       net::instant_now());
@@ -345,7 +344,7 @@ replica::Callbacks RunningNode::replica_callbacks() {
       .on_applied =
           [this] {
             auth_.refresh();
-            refresh_leader_contact();
+            publish_service();
           },
       .load_values = [this](kv::SharedValueLoad load) { value_readers_.submit(std::move(load)); },
       .write_backup =
@@ -487,9 +486,15 @@ Timestamps RunningNode::read_clock() {
 // Publishes the health report, and emits the `node.stat` event that carries it.
 void RunningNode::report_health(const kv::StatusResponse& status, Timestamps now) {
   const std::map<NodeId, peers::LinkHealth> links = peers_.call(&peers::Network::link_health);
-  liveness_.member->sees_duplicate = std::ranges::any_of(links, [&](const auto& link) {
+  const auto duplicate = std::ranges::find_if(links, [&](const auto& link) {
     return link.second.last_duplicate > now.mono - duplicate_memory;
   });
+  const bool sees_duplicate = duplicate != links.end();
+  if (sees_duplicate) {
+    logging::log_persistent_warning("two processes run as one member",
+                                    {{"peer", duplicate->first.text}});
+  }
+  replica_loop_.step(replica::DuplicatePeer{sees_duplicate});
   for (const auto& [peer, link] : links) {
     if (const auto ahead = link.clock_offset / std::chrono::seconds(1); ahead > 0) {
       logging::log_persistent_warning(logging::explained(
@@ -593,7 +598,7 @@ void RunningNode::on_tick() {
   const kv::StatusResponse status = replica_.status(now);
   const bool is_new_term = ticked_term_ != status.term;
   ticked_term_ = status.term;
-  client_server_.on_tick(now, is_new_term || !status.leader || status.is_recovering);
+  client_server_.on_tick(now, is_new_term || !status.leader || status.is_recovering());
   largest_prefix_.on_tick(now, is_filling_fast(report_));
   report_health(status, time);
   liveness_.last_tick = now;
@@ -617,12 +622,6 @@ void RunningNode::on_tick() {
       on_tick();
     }
   });
-}
-
-void RunningNode::abandon_store() {
-  // The list is never destroyed, and stays reachable so that LeakSanitizer does not report it.
-  static auto* const abandoned = new std::list<kv::StateMachine>();
-  abandoned->push_back(replica_.release_store());
 }
 
 DamageCallback RunningNode::damage_callback() {
@@ -700,35 +699,19 @@ void RunningNode::refresh_members() {
   if (member_.refresh()) {
     member_.publish(*liveness_.member);
   }
-  // A member that waits for an added voter has not recovered, but must let clients remove that
-  // voter. One that awaits a repair must refuse requests instead of holding them.
-  if (std::atomic<etcd::StartStage>& stage = liveness_.member->stage;
-      stage != etcd::StartStage::ready) {
-    const bool is_ready = replica_.condition() != Condition::intact ||
-                          (liveness_.leader_contact == replica::LeaderContact::present &&
-                           (replica_.has_recovered() || status().caught_up));
-    stage = is_ready ? etcd::StartStage::ready : etcd::StartStage::loaded;
-    if (is_ready) {
-      report_change_soon();
-    }
-  }
 }
 
-// Publishes the leader contact to the HTTP threads. When the contact is lost, ends the streams that
-// require a leader.
-void RunningNode::refresh_leader_contact() {
-  const replica::LeaderContact contact = replica_.leader_contact();
-  if (options_.policy.etcd_log_lines && !has_logged_ready_ && replica_.has_recovered()) {
-    has_logged_ready_ = true;
-    logging::log_unfiltered("ready to serve client requests");
-  }
-  if (contact == liveness_.leader_contact) {
+void RunningNode::publish_service() {
+  const Service service = replica_.service();
+  if (service == liveness_.member->service) {
     return;
   }
-  liveness_.leader_contact = contact;
+  refresh_members();  // The calls that have waited need the member's ID.
+  client_server_.publish(service);
   report_change_soon();
-  if (contact == replica::LeaderContact::lost) {
-    client_server_.end_leader_bound_streams();
+  if (options_.policy.etcd_log_lines && !has_logged_ready_ && service.is_serving()) {
+    has_logged_ready_ = true;
+    logging::log_unfiltered("ready to serve client requests");
   }
 }
 

@@ -48,11 +48,10 @@
 
 namespace graftd::node {
 
-// The health values that the event loop publishes to other threads: when it last ticked, whether
-// the node is in contact with a leader, and the health report.
+// The health values that the event loop publishes to other threads: when it last ticked, the
+// node's Service, and the health report.
 struct Liveness {
   std::atomic<Instant> last_tick = net::instant_now();  // Updated about once a second.
-  std::atomic<replica::LeaderContact> leader_contact = replica::LeaderContact::absent;
   PublishedReport report;
   sinks::RecentEvents recent_events;
   std::shared_ptr<etcd::LocalMemberState> member = std::make_shared<etcd::LocalMemberState>();
@@ -106,9 +105,9 @@ class RunningNode {
   // returned.
   std::optional<int> exit_code() const { return shutdown_.exit_code(); }
 
-  // Leaves the store's memory to the operating system, because freeing millions of keys one by one
-  // would delay the exit by seconds. Call it after the loop has stopped, if the process will exit.
-  void abandon_store();
+  // Moves the store out, because freeing millions of keys takes seconds. Call it after the loop has
+  // stopped.
+  kv::StateMachine release_store() { return replica_.release_store(); }
 
  private:
   void start(OpenedStore& opened);
@@ -136,7 +135,7 @@ class RunningNode {
   http::Response damage_value(const std::string& key);
   void on_signal(int signal);
   void refresh_members();
-  void refresh_leader_contact();
+  void publish_service();
 
   boost::asio::io_context& loop_;
   ClientServer& client_server_;

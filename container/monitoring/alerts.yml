@@ -42,6 +42,25 @@ groups:
           summary: '{{ $labels.peer }} is {{ $value }} entries behind the leader'
           runbook: docs/operations/monitoring.md#graftdmemberlags
 
+      - alert: GraftdOutOfService
+        expr: >-
+          max without (state) (graftd_service_state{
+          state=~"excluded|reloading|repairing|verifying|blocked|awaiting_leader|awaiting_voters|recovering"}) == 1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} is running, but serves no clients'
+          runbook: docs/operations/monitoring.md#graftdoutofservice
+
+      # The wait starts from zero whenever the member has applied everything for a moment.
+      - alert: GraftdApplyBacklog
+        expr: max_over_time(graftd_apply_wait_seconds[1m]) >= 5
+        for: 75s
+        labels: {severity: critical}
+        annotations:
+          summary: 'committed writes wait {{ $value | humanizeDuration }} to be applied on {{ $labels.instance }}'
+          runbook: docs/operations/monitoring.md#graftdapplybacklog
+
       - alert: GraftdDiskSlow
         expr: histogram_quantile(0.99, rate(graftd_log_sync_duration_seconds_bucket[5m])) > 0.1
         for: 5m

@@ -204,3 +204,32 @@ tests:
       - eval_time: 90m
         alertname: GraftdArchiveDamaged
         exp_alerts: *damaged
+
+  - name: a member stays out of service although its state changes, and a backlog has gaps
+    interval: 15s
+    input_series:
+      - series: graftd_service_state{instance="a", state="reloading"}
+        values: '1x10 stale'
+      - series: graftd_service_state{instance="a", state="verifying"}
+        values: '_x11 1x20'
+      - series: graftd_service_state{instance="b", state="joining"}
+        values: '1x30'
+      - series: graftd_apply_wait_seconds{instance="a"}
+        values: '0 6 0x10'
+      - series: graftd_apply_wait_seconds{instance="b"}
+        values: '0 6 2 7 8 1 9 9'
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: GraftdOutOfService
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a}
+            exp_annotations:
+              summary: 'a is running, but serves no clients'
+              runbook: docs/operations/monitoring.md#graftdoutofservice
+      - eval_time: 90s
+        alertname: GraftdApplyBacklog
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: b}
+            exp_annotations:
+              summary: 'committed writes wait 9s to be applied on b'
+              runbook: docs/operations/monitoring.md#graftdapplybacklog

@@ -112,8 +112,8 @@ View view_of(const raft::Identity& identity, const replica::Replica& replica, In
           .is_running = true,
           .is_committed = replica.configuration_is_committed(),
           .has_leader = has_leader,
-          .is_current = has_leader && status.caught_up,
-          .has_recovered = !status.is_recovering,
+          .is_current = has_leader && status.is_caught_up(),
+          .has_recovered = !status.is_recovering(),
           .is_leader = status.role == RaftRole::leader,
           .disputed_entry = status.disputed_index != Index{}
                                 ? replica.position_at(status.disputed_index)

@@ -6,6 +6,7 @@
 #include "core/kv/command.hpp"
 #include "core/kv/transaction.hpp"
 #include "core/server_state.hpp"
+#include "core/service_state.hpp"
 #include "core/types.hpp"
 
 #include <array>
@@ -470,21 +471,20 @@ struct StatusResponse {
   std::uint64_t rejected_messages = 0;
   // Milliseconds since the last message from a leader: 0 on the leader, -1 if there was none.
   std::int64_t leader_contact_ms = -1;
-  // True if this member has applied all entries up to both its own commit index and
-  // recent_leader_commit. False while the leader's commit index is unknown.
-  bool caught_up = false;
-  // True until a leader has brought this member up to date; see replica::Replica::has_recovered().
-  bool is_recovering = false;
   bool is_rolled_back = false;  // See raft::Raft::is_rolled_back().
   Index disputed_index;         // See raft::Raft::disputed_index().
   Index recent_leader_commit;   // A recent commit index of the leader, or 0 if unknown.
   DiskSpace disk_space = DiskSpace::enough;
-  std::uint64_t delete_bytes = 0;  // See Quota::delete_bytes().
-  // True if a log write has been in progress for longer than raft::Options::disk_stall_timeout.
-  bool is_disk_stalled = false;
+  std::uint64_t delete_bytes = 0;      // See Quota::delete_bytes().
   std::uint64_t member_id = 0;         // This member's numeric ID; see member_id_of().
   std::uint64_t leader_member_id = 0;  // 0 if no live leader is known.
   IntegrityStatus integrity{};
+  Service service{};
+  Duration apply_wait{};  // See ServiceFacts.
+
+  bool is_recovering() const { return service.has(ServiceState::recovering); }
+
+  bool is_caught_up() const { return !service.has(ServiceState::lagging); }
 };
 
 // The reason why a request failed. The values are part of the peer protocol.

@@ -5,6 +5,7 @@
 #include "core/kv/response_size.hpp"
 #include "core/overloaded.hpp"
 #include "core/raft/raft.hpp"
+#include "core/replica/apply_wait.hpp"
 #include "core/replica/auto_trace.hpp"
 #include "core/replica/base/applied_state.hpp"
 #include "core/replica/base/errors.hpp"
@@ -86,7 +87,9 @@ class Replica::Impl {
 
   bool has_recovered() const { return has_recovered_; }
 
-  LeaderContact leader_contact() const { return leader_.contact(); }
+  Service service() const { return service_; }
+
+  kv::Error damaged_value_error(std::span<const kv::Value> values) const;
 
   kv::MembersResponse members(Instant now) const { return membership_.member_list(now); }
 
@@ -119,7 +122,10 @@ class Replica::Impl {
   void warn_clock_skew(StepContext& ctx, const raft::Message& message);
 
   // Leaving and resuming service.
-  bool must_refuse(const kv::Request& request) const;
+  ServiceFacts::Membership membership() const;
+  Service assess(Instant now) const;
+  bool must_refuse(Service service, const kv::Request& request) const;
+  void update_service(StepContext& ctx);
   void stop_serving(StepContext& ctx);
 
   // The route of a request.
@@ -209,7 +215,10 @@ class Replica::Impl {
   bool has_held_requests_ = false;                // A request is queued because of must_hold().
   std::map<NodeId, Incarnation> clock_warnings_;  // The last incarnation logged for each peer.
 
-  bool is_serving_ = true;
+  bool is_stopping_ = false;
+  bool sees_duplicate_ = false;
+  ApplyWait apply_wait_;
+  Service service_;  // As of the end of the last step.
   std::map<kv::SharedValueLoad, PendingId> input_loads_;
 };
 
@@ -249,7 +258,8 @@ Replica::Impl::Impl(raft::Identity identity,
               fetcher_,
               supplier_,
               std::move(recovered.damage)),
-      leader_(options_, raft_, now.mono) {
+      leader_(options_, raft_, now.mono),
+      service_(assess(now.mono)) {
   if (options_.is_trace_automatic && has_users(state_.index().next())) {
     recorder_.set_trace(event::TraceLevel::core);
   }
@@ -280,11 +290,14 @@ void Replica::Impl::step(StepContext& ctx, Input& input) {
           [&](const raft::PeerLinkChange& change) { on_peer_link_change(ctx, change); },
           [&](const raft::MessageArriving& arriving) { raft_.on_message_arriving(ctx, arriving); },
           [&](const raft::PeerHandshake& handshake) { raft_.on_peer_handshake(ctx, handshake); },
+          [&](Stopping) { is_stopping_ = true; },
+          [&](DuplicatePeer duplicate) { sees_duplicate_ = duplicate.is_seen; },
           [&](BatchEnd) { raft_.end_batch(ctx); },
           [&](ExternalEvent& external) { on_external_event(ctx, std::move(external.body)); },
       },
       input);
   advance(ctx, std::holds_alternative<Tick>(input));
+  update_service(ctx);
   check_invariants(ctx.now.mono);
   if (options_.is_trace_automatic && recorder_.is_full_trace()) {
     limit_automatic_trace(ctx, earlier_events);
@@ -349,16 +362,12 @@ Instant Replica::Impl::deadline() const {
 }
 
 kv::StatusResponse Replica::Impl::status(Instant now) const {
-  // A member with this name but another data directory is a different server.
-  const Member* self = raft_.configuration().find(identity_.node);
-  const bool is_member =
-      self != nullptr && (self->storage_id.value == 0 || self->storage_id == identity_.storage_id);
   kv::StatusResponse response{.cluster = identity_.cluster,
                               .id = identity_.node,
                               .storage_id = identity_.storage_id,
                               .incarnation = identity_.incarnation,
                               .role = raft_.role(),
-                              .is_member = is_member,
+                              .is_member = membership() != ServiceFacts::Membership::none,
                               .is_voter = raft_.configuration().is_voter(identity_.node),
                               .term = raft_.term(),
                               .leader = raft_.live_leader(now),
@@ -404,12 +413,11 @@ kv::StatusResponse Replica::Impl::status(Instant now) const {
   }
   quota_.fill_status(response);
   response.disk_space = raft_.disk_space();
-  response.is_disk_stalled = raft_.is_disk_stalled(now);
   const std::optional<Index> leader_commit =
       raft_.is_leader() ? raft_.commit_index() : raft_.recent_leader_commit();
   response.recent_leader_commit = leader_commit.value_or(Index{});
-  response.caught_up = is_caught_up();
-  response.is_recovering = !has_recovered_;
+  response.service = assess(now);
+  response.apply_wait = apply_wait_.at(now);
   response.integrity = integrity_.status();
   return response;
 }
@@ -536,7 +544,7 @@ void Replica::Impl::on_values_loaded(StepContext& ctx, const ValuesLoaded& loade
     pending_.set_phase(write.mapped(), phase::Queued{});
     pending_.mark_inputs_intact(write.mapped());
     if (loaded.has_failed) {
-      responder_.respond(ctx, write.mapped(), damage_.error_for(loaded.load->values));
+      responder_.respond(ctx, write.mapped(), damaged_value_error(loaded.load->values));
     } else {
       dispatch(ctx, write.mapped());
     }
@@ -544,8 +552,8 @@ void Replica::Impl::on_values_loaded(StepContext& ctx, const ValuesLoaded& loade
   kv::Error failure;
   if (loaded.has_failed) {
     // A client may ask for the hash of keys that it may not read.
-    failure =
-        loaded.load->only_verifies ? damage_.error_for({}) : damage_.error_for(loaded.load->values);
+    failure = loaded.load->only_verifies ? damaged_value_error({})
+                                         : damaged_value_error(loaded.load->values);
   }
   read_views_.on_loaded(ctx, loaded, failure);
   snapshot_sender_.on_loaded(ctx, loaded);
@@ -641,9 +649,46 @@ void Replica::Impl::warn_clock_skew(StepContext& ctx, const raft::Message& messa
 
 // ---- Leaving and resuming service ----
 
+// A member with this name but another data directory is a different server.
+ServiceFacts::Membership Replica::Impl::membership() const {
+  using Membership = ServiceFacts::Membership;
+  const Member* self = raft_.configuration().find(identity_.node);
+  if (self == nullptr ||
+      (self->storage_id.value != 0 && self->storage_id != identity_.storage_id)) {
+    return Membership::none;
+  }
+  if (self->role == MemberRole::voter) {
+    return Membership::voter;
+  }
+  return self->is_permanent_learner() ? Membership::learner : Membership::future_voter;
+}
+
+Service Replica::Impl::assess(Instant now) const {
+  return assess_service(
+      {.condition = integrity_.condition(),
+       .is_stopping = is_stopping_,
+       .is_entry_blocked = damage_.is_blocked(),
+       .has_recovered = has_recovered_,
+       .is_caught_up = is_caught_up(),
+       .has_caught_up = has_caught_up_,
+       .awaits_voters = awaits_voters(),
+       .membership = membership(),
+       .leader_contact = leader_.contact(),
+       .apply_wait = apply_wait_.at(now),
+       .has_corrupt_alarm = state_.store().has_corrupt_alarm(),
+       .has_nospace_alarm = state_.store().quota().status().alarms.has(kv::AlarmType::no_space),
+       .disk_space = raft_.disk_space(),
+       .is_disk_stalled = raft_.is_disk_stalled(now),
+       .sees_duplicate = sees_duplicate_});
+}
+
+kv::Error Replica::Impl::damaged_value_error(std::span<const kv::Value> values) const {
+  return service_.is_withdrawn() ? unavailable_error(service_.state()) : damage_.error_for(values);
+}
+
 // The membership is part of Raft's state, but its changes are authorized by the users in the store.
-bool Replica::Impl::must_refuse(const kv::Request& request) const {
-  if (integrity_.may_serve()) {
+bool Replica::Impl::must_refuse(Service service, const kv::Request& request) const {
+  if (!service.is_withdrawn()) {
     return false;
   }
   const auto* join = std::get_if<kv::JoinRequest>(&request);
@@ -651,14 +696,26 @@ bool Replica::Impl::must_refuse(const kv::Request& request) const {
          (join == nullptr || !raft_.configuration().contains(join->id));
 }
 
+// The entries that a member applies while it recovers are no backlog.
+void Replica::Impl::update_service(StepContext& ctx) {
+  if (!integrity_.may_serve() && !service_.is_withdrawn()) {
+    stop_serving(ctx);
+  }
+  if (has_recovered_) {
+    apply_wait_.update(ctx.now.mono, raft_.commit_index(), state_.index());
+  }
+  service_ = assess(ctx.now.mono);
+}
+
 void Replica::Impl::stop_serving(StepContext& ctx) {
   has_recovered_ = false;
   recovery_target_.reset();
+  apply_wait_ = {};
   for (const PendingId pending_id : pending_.expired(Instant::max())) {
     if (std::holds_alternative<phase::Watching>(pending_.at(pending_id).phase)) {
       watches_.expire(pending_id, ctx.now.mono);
     }
-    responder_.refuse(ctx, pending_id, integrity_.condition());
+    responder_.refuse(ctx, pending_id, assess(ctx.now.mono).state());
   }
 }
 
@@ -667,8 +724,10 @@ void Replica::Impl::stop_serving(StepContext& ctx) {
 std::optional<kv::Response> Replica::Impl::serve_immediately(const kv::Request& request,
                                                              Instant now) const {
   if (const auto* load = std::get_if<kv::ValuesRequest>(&request)) {
-    return integrity_.may_serve() ? kv::Response(kv::ValuesResponse{load->values})
-                                  : damage_.error_for({});
+    if (service_.is_withdrawn()) {
+      return unavailable_error(service_.state());
+    }
+    return kv::ValuesResponse{load->values};
   }
   if (const auto* query = std::get_if<kv::StatusRequest>(&request)) {
     kv::StatusResponse response = status(now);
@@ -768,12 +827,13 @@ void Replica::Impl::dispatch(StepContext& ctx, PendingId pending_id) {
   ensure(std::holds_alternative<phase::Queued>(pending_.at(pending_id).phase),
          "a request is executed or forwarded by one attempt at a time");
   const kv::Request& request = pending_.at(pending_id).request;
-  if (must_refuse(request)) {
-    return responder_.refuse(ctx, pending_id, integrity_.condition());
+  const Service service = assess(ctx.now.mono);
+  if (must_refuse(service, request)) {
+    return responder_.refuse(ctx, pending_id, service.state());
   }
-  if (damage_.is_blocked() && traits_of(request).subject != Subject::cluster &&
-      (!has_recovered_ || traits_of(request).route != Route::local)) {
-    return responder_.respond(ctx, pending_id, damage_.error_for({}));
+  if (service.has(ServiceState::blocked) && traits_of(request).subject != Subject::cluster &&
+      (service.has(ServiceState::recovering) || traits_of(request).route != Route::local)) {
+    return responder_.respond(ctx, pending_id, damaged_value_error({}));
   }
   if (must_hold(request)) {
     has_held_requests_ = true;
@@ -920,19 +980,18 @@ void Replica::Impl::advance(StepContext& ctx, bool is_tick) {
     apply_committed(ctx);
   }
   damage_.advance(ctx);
-  const bool was_serving = is_serving_;
-  is_serving_ = integrity_.may_serve();
-  if (was_serving && !is_serving_) {
-    stop_serving(ctx);
+  const bool may_serve = integrity_.may_serve();
+  if (!may_serve) {
+    update_service(ctx);  // Before any further response.
   }
   pending_.on_log_progress(raft_.persisted_index(), raft_.commit_index());
   advance_recovery();
   has_caught_up_ = has_caught_up_ || has_recovered_ || is_caught_up();
   respond_to_watches(ctx, watches_.notify(now, leader_.is_lost()));
-  lessor_.advance(ctx, is_serving_);
+  lessor_.advance(ctx, may_serve);
   const kv::History& history = state_.store().history();
   const std::uint64_t history_bytes = history.bytes();
-  if (is_serving_) {
+  if (may_serve) {
     compactor_.advance(ctx, oldest_pinned_revision(now));
     quota_.advance(ctx);
   } else {
@@ -1159,7 +1218,8 @@ void Replica::Impl::expire_requests(StepContext& ctx) {
     if (std::holds_alternative<phase::Watching>(pending_.at(pending_id).phase)) {
       responder_.respond(ctx, pending_id, watches_.expire(pending_id, ctx.now.mono));
     } else if (!has_recovered_ && (traits.route == Route::local || reads_users)) {
-      responder_.respond(ctx, pending_id, recovering_error(leader_.view().has_leader()));
+      responder_.respond(
+          ctx, pending_id, unavailable_error(assess(ctx.now.mono).admission_state()));
     } else {
       responder_.respond_timed_out(ctx, pending_id, leader_.view().has_leader());
     }
@@ -1180,6 +1240,7 @@ void Replica::Impl::check_invariants(Instant now) const {
          "no request outlives its deadline");
   ensure(watches_.size() == pending_.count_in_phase<phase::Watching>(),
          "exactly the waiting watches are parked");
+  ensure(!has_recovered_ || !service_.is_withdrawn(), "a withdrawn member must recover again");
   ensure(has_recovered_ || watches_.size() == 0, "a recovering member serves no watch");
   ensure(leader_.view().is_leader || !pending_.any_in_phase<phase::Delayed>(),
          "only the leader delays writes");
@@ -1203,7 +1264,7 @@ bool Replica::needs_batch_end() const { return impl_->raft().needs_batch_end(); 
 
 Instant Replica::deadline() const { return impl_->deadline(); }
 
-LeaderContact Replica::leader_contact() const { return impl_->leader_contact(); }
+Service Replica::service() const { return impl_->service(); }
 
 const Configuration& Replica::configuration() const { return impl_->raft().configuration(); }
 
@@ -1228,7 +1289,7 @@ bool Replica::has_recovered() const { return impl_->has_recovered(); }
 bool Replica::scrub(std::uint64_t bytes) { return impl_->damage().scrub(bytes); }
 
 kv::Error Replica::damaged_value_error(std::span<const kv::Value> values) const {
-  return impl_->damage().error_for(values);
+  return impl_->damaged_value_error(values);
 }
 
 bool Replica::is_on_probation() const { return impl_->is_on_probation(); }

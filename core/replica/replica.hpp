@@ -112,8 +112,8 @@ class Replica {
   // Returns this member's status (role, term, indexes and statistics), as a kv::StatusRequest
   // would, but synchronously.
   kv::StatusResponse status(Instant now) const;
-  // Returns whether this member is in contact with a leader, as of the last step.
-  LeaderContact leader_contact() const;
+  // Returns what this member can do for its clients, as of the last step.
+  Service service() const;
   // Returns the users, roles and tokens in this member's applied state. Valid until the next step.
   const kv::AuthRecord& auth() const;
   // Returns true once this member has applied every entry that its leader had committed when this

@@ -124,7 +124,7 @@ void Loop::finish_load(const ValuesLoaded& loaded) {
 }
 
 void Loop::step_replica(Input&& input) {
-  const LeaderContact contact = replica_.leader_contact();
+  const Service service = replica_.service();
   replica_.step(callbacks_.now(), std::move(input), next_);
   limit_events();
   if (const Instant deadline = replica_.deadline(); deadline != scheduled_tick_) {
@@ -132,7 +132,7 @@ void Loop::step_replica(Input&& input) {
     callbacks_.schedule_tick(deadline);
   }
   if (!flush_due_ &&
-      (!next_.empty() || replica_.needs_batch_end() || replica_.leader_contact() != contact)) {
+      (!next_.empty() || replica_.needs_batch_end() || replica_.service() != service)) {
     flush_due_ = true;
     callbacks_.schedule_flush();
   }

@@ -33,6 +33,8 @@ struct AccessRules {
   // A user may call UserGet for itself and RoleGet for its own roles.
   bool any_user_may_read_own_roles = false;
   bool anyone_may_read_metrics = false;  // /metrics on the client port needs no credentials.
+  // A verified certificate whose name is no user may call Status and list the alarms.
+  bool any_certificate_may_probe = false;
 };
 
 // The decisions that etcd's clients and deployments depend on.
@@ -45,6 +47,7 @@ constexpr AccessRules etcd_access_rules{
     .readers_may_hold_leases = true,
     .any_user_may_read_own_roles = true,
     .anyone_may_read_metrics = true,
+    .any_certificate_may_probe = true,
 };
 
 }  // namespace graftd::auth

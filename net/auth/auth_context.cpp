@@ -35,6 +35,7 @@ bool satisfies(const Permissions& permissions, RequiredPermission required) {
     case RequiredPermission::keys:
       return permissions.admin || !permissions.grants.empty();
     case RequiredPermission::authenticated:
+    case RequiredPermission::probe:
     case RequiredPermission::none:
       return true;
   }
@@ -146,6 +147,7 @@ AuthSource AuthContext::required_source() const {
     case RequiredPermission::none:
       return AuthSource::none;
     case RequiredPermission::authenticated:
+    case RequiredPermission::probe:
     case RequiredPermission::observe:
     case RequiredPermission::chaos:
       return AuthSource::own_log;
@@ -361,6 +363,10 @@ AuthResult AuthContext::authorize_route() {
 }
 
 AuthResult AuthContext::authorize_user(const ActiveAuthState& active) const {
+  if (required_ == RequiredPermission::probe && !has_token() &&
+      authorizer_.service().rules().any_certificate_may_probe) {
+    return std::nullopt;
+  }
   const Permissions* permissions = active.permissions_of(user_);
   if (permissions == nullptr && !has_token() && credentials_.certificate->is_member) {
     return kv::Error{kv::ErrorCode::forbidden,

@@ -15,13 +15,14 @@ enum class RequiredPermission : std::uint8_t {
   observe,        // The observe permission, admin, or a member certificate.
   keys,           // Any key grant, or admin. Each request's keys are checked separately.
   authenticated,  // Any existing user.
+  probe,          // Any existing user, or see AccessRules::any_certificate_may_probe.
   none,           // No credentials are needed.
 };
 
 // Returns the name of `required` as it appears in error messages and the OpenAPI document.
 constexpr std::string_view name_of(RequiredPermission required) {
-  constexpr std::array<std::string_view, 6> names = {
-      "admin", "chaos", "observe", "keys", "user", "nothing"};
+  constexpr std::array<std::string_view, 7> names = {
+      "admin", "chaos", "observe", "keys", "user", "probe", "nothing"};
   return names.at(static_cast<std::size_t>(required));
 }
 

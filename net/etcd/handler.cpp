@@ -1,11 +1,11 @@
 #include "net/etcd/handler.hpp"
 
 #include "core/ensure.hpp"
+#include "core/replica/base/errors.hpp"
 #include "net/etcd/json.hpp"
 #include "net/etcd/methods.hpp"
 #include "net/etcd/request_limits.hpp"
 #include "net/etcd/start_gate.hpp"
-#include "net/service/errors.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -27,10 +27,14 @@ constexpr Duration timeout_max = std::chrono::years(10);
 // etcd.
 constexpr Duration stream_start_timeout = std::chrono::seconds(20);
 
+constexpr std::string_view range_method = "/etcdserverpb.KV/Range";
+// The encoded RangeRequest of `etcdctl endpoint health`, which passes on "permission denied".
+constexpr std::string_view health_probe_request = "\x0a\x06health";
+
 grpc::Status no_leader_error() { return etcd_error(grpc::StatusCode::unavailable, "no leader"); }
 
 bool is_supported_for_learner(const Method& method, const ProtoMessage& request) {
-  if (method.name == "/etcdserverpb.KV/Range") {
+  if (method.name == range_method) {
     return static_cast<const etcdserverpb::RangeRequest&>(request).serializable();
   }
   return method.name == "/etcdserverpb.Maintenance/Status" ||
@@ -87,19 +91,24 @@ void Handler::await_start(const CallOptions& options) {
 }
 
 void Handler::start(bool requires_leader) {
-  const replica::LeaderContact contact =
-      requires_leader ? context_->options().leader_contact() : replica::LeaderContact::present;
+  const LeaderContact contact =
+      requires_leader ? context_->member_service().leader_contact() : LeaderContact::present;
   // When the leader crashes, its clients reopen their streams on other members in the middle of the
   // election. Rejecting those streams would make every Kubernetes informer list its objects again.
-  const bool awaits_election = contact == replica::LeaderContact::absent && method_->is_streaming;
-  if (contact != replica::LeaderContact::present && !awaits_election) {
+  // Unary calls wait too, because etcd's client ends a watch for good if its new login fails.
+  const bool awaits_election = contact == LeaderContact::absent;
+  if (contact == LeaderContact::lost) {
     return abort(no_leader_error());
   }
   // As in etcd, a Lock keeps waiting. It could not delete its key without a leader.
   if (requires_leader && method_->is_streaming && is_endless()) {
-    on_leader_lost_ =
-        std::make_shared<std::function<void()>>(if_alive([this] { abort(no_leader_error()); }));
-    context_->bind_to_leader(on_leader_lost_);
+    leader_observer_ =
+        std::make_shared<ServiceContext::ServiceObserver>(if_alive([this](Service service) {
+          if (service.has(ServiceState::no_leader) && !status_) {
+            abort(no_leader_error());
+          }
+        }));
+    context_->observe_service(leader_observer_);
   }
   if (awaits_election) {
     await_election();
@@ -154,7 +163,13 @@ grpc::Status denial_status(const auth::AuthContext& client, const kv::Error& err
 }
 
 void Handler::deny(const kv::Error& error) {
-  if (!method_->survives(error)) {
+  if (error.code == kv::ErrorCode::forbidden && method_->name == range_method &&
+      wire_format_ == WireFormat::protobuf) {
+    pending_denial_ = std::make_unique<grpc::Status>(to_grpc_status(error));
+    if (on_accepting_) {
+      on_accepting_();
+    }
+  } else if (!method_->survives(error)) {
     abort(denial_status(*context_->auth_context(), error));
   } else if (!is_running_) {
     on_authenticated();
@@ -164,6 +179,10 @@ void Handler::deny(const kv::Error& error) {
 // ---- requests ----
 
 void Handler::on_message(std::string_view bytes) {
+  is_health_probe_ = bytes == health_probe_request && method_->name == range_method;
+  if (pending_denial_) {
+    return abort(*pending_denial_);
+  }
   std::unique_ptr<ProtoMessage> request(method_->request_prototype().New());
   net::Charge memory;
   if (std::optional<grpc::Status> error =
@@ -182,7 +201,8 @@ void Handler::on_parsed_message(std::unique_ptr<ProtoMessage> request) {
   if (status_) {
     return;
   }
-  if (context_->options().member->is_learner && !is_supported_for_learner(*method_, *request)) {
+  if (context_->member_service().has(ServiceState::learner) &&
+      !is_supported_for_learner(*method_, *request)) {
     return abort(
         etcd_error(grpc::StatusCode::failed_precondition, "rpc not supported for learner"));
   }
@@ -246,7 +266,9 @@ bool Handler::is_endless() const { return method_->is_blocking; }
 
 void Handler::on_shutdown() {
   if (is_endless()) {
-    finish(to_grpc_status(service::shutdown_error()));
+    const Service service = context_->member_service();
+    const ServiceState cause = service.is_withdrawn() ? service.state() : ServiceState::stopping;
+    finish(to_grpc_status(replica::unavailable_error(cause)));
   }
 }
 
@@ -308,10 +330,20 @@ void Handler::flush() {
     return;
   }
   if (response_) {
-    callback(*std::exchange(response_, std::nullopt));
-  } else {
-    callback(*status_);
+    return callback(*std::exchange(response_, std::nullopt));
   }
+  if (is_health_probe_ && status_->code == grpc::StatusCode::permission_denied) {
+    // The denial would make the probe pass on a member that cannot serve a linearizable read.
+    const Service service = context_->member_service();
+    if (service.leader_contact() != LeaderContact::present) {
+      status_ = no_leader_error();
+    } else if (service.state() <= ServiceState::lagging) {
+      status_ = to_grpc_status(replica::unavailable_error(service.state()));
+    } else {
+      context_->auth_context()->meter().ignore_errors();
+    }
+  }
+  callback(*status_);
 }
 
 }  // namespace graftd::etcd

@@ -101,8 +101,11 @@ class Handler : public grpc::Call, public std::enable_shared_from_this<Handler> 
                                        const std::shared_ptr<ServiceContext>& context,
                                        CallOptions options);
 
-  // Returns true if the client has been authenticated and the method has not paused its requests.
-  bool accepts_messages() const final { return is_running_ && !is_paused_ && buffered_.empty(); }
+  // Returns true if the client has been authenticated and the method has not paused its requests,
+  // or if a denial waits for the request.
+  bool accepts_messages() const final {
+    return pending_denial_ || (is_running_ && !is_paused_ && buffered_.empty());
+  }
 
   void on_accepting_messages(const std::function<void()>& callback) final {
     on_accepting_ = callback;
@@ -228,9 +231,12 @@ class Handler : public grpc::Call, public std::enable_shared_from_this<Handler> 
   const Method* method_ = nullptr;
   std::shared_ptr<ServiceContext> context_;
   std::shared_ptr<const void> charges_;
-  // Registered with ServiceContext::bind_to_leader(), which holds only a weak pointer to it.
-  std::shared_ptr<std::function<void()>> on_leader_lost_;
+  // Registered with ServiceContext::observe_service(), which holds only a weak pointer to it.
+  std::shared_ptr<ServiceContext::ServiceObserver> leader_observer_;
 
+  // The denial of a Range. It waits for the request, which shows whether this is a health probe.
+  std::unique_ptr<grpc::Status> pending_denial_;
+  bool is_health_probe_ = false;
   bool is_running_ = false;         // The client has been authenticated.
   bool was_authenticated_ = false;  // By the transport; see CallOptions::auth_context.
   bool is_half_closed_ = false;

@@ -29,7 +29,7 @@ void when_recovered(ServiceContext& context, const Responder<ProtoResponse>& res
         if (status == nullptr) {
           return respond(to_grpc_status(result.body));
         }
-        if (!status->is_recovering) {
+        if (!status->is_recovering()) {
           return next(result);
         }
         self->submit(kv::TxnRequest{.txn = {}, .consistency = kv::ReadConsistency::local},
@@ -103,7 +103,8 @@ void find_alarm(ServiceContext& context,
 // because `etcdctl endpoint health` would otherwise call a member healthy that rejects writes.
 std::vector<kv::Alarm> reported_alarms(const kv::StatusResponse& status, pb::AlarmType type) {
   std::vector<kv::Alarm> alarms = status.quota.alarms.all();
-  if (status.disk_space != DiskSpace::enough && !status.quota.alarms.has(kv::AlarmType::no_space)) {
+  if (status.service.has(ServiceState::disk_full) &&
+      !status.quota.alarms.has(kv::AlarmType::no_space)) {
     alarms.push_back({kv::AlarmType::no_space, status.member_id});
   }
   std::erase_if(alarms, [type](const kv::Alarm& alarm) {
@@ -172,7 +173,7 @@ void handle_status(ServiceContext& context,
     } else {
       response.add_errors("etcdserver: no leader");
     }
-    if (status.disk_space != DiskSpace::enough) {
+    if (status.service.has(ServiceState::disk_full)) {
       response.add_errors("graftd: the disk is full");
     }
     for (const kv::Alarm& alarm : status.quota.alarms.all()) {

@@ -94,6 +94,15 @@ constexpr Method blocking(auth::RequiredPermission required,
   return method;
 }
 
+// Describes a method that a member answers before it has recovered.
+constexpr Method early(AdmittedCalls calls,
+                       Method method,
+                       std::optional<Duration> start_timeout = std::nullopt) {
+  method.admitted_with = calls;
+  method.start_timeout = start_timeout;
+  return method;
+}
+
 constexpr std::array methods = {
     with_handler<pb::RangeRequest>(
         auth::RequiredPermission::keys, "/etcdserverpb.KV/Range", "/kv/range", make_range_handler),
@@ -133,8 +142,10 @@ constexpr std::array methods = {
                                "/etcdserverpb.Lease/LeaseLeases",
                                "/lease/leases",
                                "/kv/lease/leases"),
-    unary<handle_member_list>(
-        auth::RequiredPermission::none, "/etcdserverpb.Cluster/MemberList", "/cluster/member/list"),
+    early(AdmittedCalls::diagnostics,
+          unary<handle_member_list>(auth::RequiredPermission::none,
+                                    "/etcdserverpb.Cluster/MemberList",
+                                    "/cluster/member/list")),
     unary<handle_member_add>(
         auth::RequiredPermission::admin, "/etcdserverpb.Cluster/MemberAdd", "/cluster/member/add"),
     unary<handle_member_update>(auth::RequiredPermission::admin,
@@ -146,12 +157,13 @@ constexpr std::array methods = {
     unary<handle_member_promote>(auth::RequiredPermission::admin,
                                  "/etcdserverpb.Cluster/MemberPromote",
                                  "/cluster/member/promote"),
-    unary<handle_status>(auth::RequiredPermission::authenticated,
-                         "/etcdserverpb.Maintenance/Status",
-                         "/maintenance/status"),
-    unary<handle_alarm>(auth::RequiredPermission::authenticated,
-                        "/etcdserverpb.Maintenance/Alarm",
-                        "/maintenance/alarm"),
+    early(AdmittedCalls::diagnostics,
+          unary<handle_status>(auth::RequiredPermission::probe,
+                               "/etcdserverpb.Maintenance/Status",
+                               "/maintenance/status"),
+          default_request_timeout),
+    unary<handle_alarm>(
+        auth::RequiredPermission::probe, "/etcdserverpb.Maintenance/Alarm", "/maintenance/alarm"),
     unary<handle_defragment>(auth::RequiredPermission::admin,
                              "/etcdserverpb.Maintenance/Defragment",
                              "/maintenance/defragment"),
@@ -222,11 +234,14 @@ constexpr std::array methods = {
     unary<handle_role_revoke_permission>(auth::RequiredPermission::admin,
                                          "/etcdserverpb.Auth/RoleRevokePermission",
                                          "/auth/role/revoke"),
-    unary<handle_health_check>(auth::RequiredPermission::none, "/grpc.health.v1.Health/Check"),
-    stream<HealthCheckRequest>(auth::RequiredPermission::none,
-                               "/grpc.health.v1.Health/Watch",
-                               "",
-                               make_health_watch_handler),
+    early(
+        AdmittedCalls::health,
+        unary<handle_health_check>(auth::RequiredPermission::none, "/grpc.health.v1.Health/Check")),
+    early(AdmittedCalls::health,
+          stream<HealthCheckRequest>(auth::RequiredPermission::none,
+                                     "/grpc.health.v1.Health/Watch",
+                                     "",
+                                     make_health_watch_handler)),
 };
 
 }  // namespace

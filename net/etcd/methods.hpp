@@ -26,6 +26,10 @@ struct Method {
   // make other calls wait for it.
   bool is_blocking = false;
   std::string_view alias_path{};  // A second JSON gateway path; empty if there is none.
+  // A call waits at the StartGate until the member admits these calls.
+  AdmittedCalls admitted_with = AdmittedCalls::all;
+  // If set, the call fails after waiting there for this time, with the reason why it waits.
+  std::optional<Duration> start_timeout{};
 
   // Returns true if a call can stay open indefinitely.
   bool is_long_lived() const { return is_streaming || is_blocking; }

@@ -17,8 +17,10 @@ ServiceContext::ServiceContext(auth::Authorizer& authorizer, Options options)
       options_(std::move(options)),
       watch_feed_(std::make_shared<service::WatchFeed>(
           authorizer,
-          service::WatchFeedOptions{.leader_contact = options_.leader_contact,
-                                    .call_at = options_.call_at})),
+          service::WatchFeedOptions{
+              .leader_contact =
+                  [member = options_.member] { return member->service.load().leader_contact(); },
+              .call_at = options_.call_at})),
       start_gate_(std::make_shared<StartGate>(*this)),
       counters_(std::make_shared<std::vector<grpc::MethodCounters>>(all_methods().size())) {
   // libprotobuf would write a line to stderr for each message with invalid UTF-8.
@@ -64,22 +66,24 @@ std::shared_ptr<grpc::MethodCounters> ServiceContext::counters_of(const Method& 
   return {counters_, &counters_->at(static_cast<std::size_t>(&method - all_methods().data()))};
 }
 
-void ServiceContext::bind_to_leader(const std::shared_ptr<std::function<void()>>& end_stream) {
-  auto& [streams, size_after_prune] = *leader_bound_;
+void ServiceContext::observe_service(const std::shared_ptr<ServiceObserver>& observer) {
+  auto& [list, size_after_prune] = *observers_;
   // Prune only when the list has doubled, so that registration takes amortized constant time.
-  if (streams.size() > 2 * size_after_prune) {
-    std::erase_if(streams, [](const auto& stream) { return stream.expired(); });
-    size_after_prune = streams.size();
+  if (list.size() > 2 * size_after_prune) {
+    std::erase_if(list, [](const auto& entry) { return entry.expired(); });
+    size_after_prune = list.size();
   }
-  streams.push_back(end_stream);
+  list.push_back(observer);
 }
 
-void ServiceContext::end_leader_bound_streams() {
-  for (const auto& stream : std::exchange(*leader_bound_, {}).streams) {
-    if (const auto end_stream = stream.lock()) {
-      (*end_stream)();
+void ServiceContext::on_service_change(Service service) {
+  const auto observers = observers_->list;  // An observer may cause another one to register.
+  for (const auto& entry : observers) {
+    if (const auto observer = entry.lock()) {
+      (*observer)(service);
     }
   }
+  start_gate_->release_calls();
 }
 
 grpc::Status etcd_error(grpc::StatusCode code, std::string_view text) {

@@ -21,27 +21,16 @@ namespace graftd::etcd {
 struct Method;
 class StartGate;
 
-// How far a member has started. It is ready from the moment when it first catches up with a leader.
-enum class StartStage : std::uint8_t { loading, loaded, ready };
-
 // The state of the local member that the event loop publishes to the threads of the etcd API.
 struct LocalMemberState {
   std::atomic<std::uint64_t> member_id = 0;  // See member_id_of().
-  // True if the member is a learner that serves only Status, Snapshot and serializable Range.
-  std::atomic<bool> is_learner = false;
-  std::atomic<bool> sees_duplicate = false;  // Two processes run as one of the other members.
-  std::atomic<StartStage> stage = StartStage::ready;
-  std::atomic<bool> is_stopping = false;
+  std::atomic<Service> service{};
 };
 
 // The settings of the etcd API on one node.
 struct Options {
   std::shared_ptr<const LocalMemberState> member = std::make_shared<LocalMemberState>();
-  // Returns whether this member is currently in contact with a leader.
-  std::function<replica::LeaderContact()> leader_contact = [] {
-    return replica::LeaderContact::present;
-  };
-  // How long a new stream with etcd's "hasleader" metadata waits for an election to finish.
+  // How long a new call with etcd's "hasleader" metadata waits for an election to finish.
   Duration election_timeout = std::chrono::milliseconds(500);
   // A larger write, in protobuf's binary format, is rejected with "request is too large".
   std::size_t request_bytes_max = 3 << 19;
@@ -54,9 +43,6 @@ struct Options {
   std::string peer_scheme = "http://";  // The same for peer URLs.
   // The timer for watches and for the StartGate. By default it never fires.
   service::CallAtFunction call_at = [](Instant /*time*/, const std::function<void()>& /*task*/) {};
-
-  // Returns true if this member is currently in contact with a leader.
-  bool has_leader() const { return leader_contact() == replica::LeaderContact::present; }
 };
 
 // Gives etcd handlers access to the replica: it submits their requests with the client's
@@ -70,7 +56,7 @@ class ServiceContext : public std::enable_shared_from_this<ServiceContext> {
   using ResponseCallback = std::function<void(const replica::ClientResponse&)>;
 
   // The default time limit for one request to the replica.
-  static constexpr Duration request_timeout = std::chrono::seconds(5);
+  static constexpr Duration request_timeout = default_request_timeout;
 
   // Creates a context without a client. `authorizer` must outlive this object and its copies.
   ServiceContext(auth::Authorizer& authorizer, Options options);
@@ -115,14 +101,17 @@ class ServiceContext : public std::enable_shared_from_this<ServiceContext> {
                     const replica::ClientResponse& result,
                     std::optional<Revision> revision = {}) const;
 
-  // Registers `end_stream` to be called when this member loses its leader (see
-  // end_leader_bound_streams()). Only a weak pointer is kept, so the caller unregisters by
-  // releasing `end_stream`.
-  void bind_to_leader(const std::shared_ptr<std::function<void()>>& end_stream);
-  // Calls and unregisters every callback passed to bind_to_leader() on this context or its copies,
-  // which aborts the streams whose clients require a leader. Call it when this member has been
-  // without a leader for three election timeouts.
-  void end_leader_bound_streams();
+  // Returns what this member can do now.
+  Service member_service() const { return options_.member->service; }
+
+  // Registers `observer` for on_service_change(). Only a weak pointer is kept, so the caller
+  // unregisters by releasing `observer`.
+  using ServiceObserver = std::function<void(Service)>;
+  void observe_service(const std::shared_ptr<ServiceObserver>& observer);
+
+  // Passes a new value of member_service() to the start gate, and to the observers of this context
+  // and its copies.
+  void on_service_change(Service service);
 
   // Returns this thread's counters for `method`, an element of all_methods(). Thread-safe.
   std::shared_ptr<grpc::MethodCounters> counters_of(const Method& method) const;
@@ -131,8 +120,8 @@ class ServiceContext : public std::enable_shared_from_this<ServiceContext> {
   const Options& options() const { return options_; }
 
  private:
-  struct LeaderBoundStreams {
-    std::vector<std::weak_ptr<std::function<void()>>> streams;
+  struct Observers {
+    std::vector<std::weak_ptr<ServiceObserver>> list;
     std::size_t size_after_prune = 0;  // The size after expired entries were last removed.
   };
 
@@ -143,7 +132,7 @@ class ServiceContext : public std::enable_shared_from_this<ServiceContext> {
   // These are shared with the copies that for_client() makes.
   std::shared_ptr<service::WatchFeed> watch_feed_;
   std::shared_ptr<StartGate> start_gate_;
-  std::shared_ptr<LeaderBoundStreams> leader_bound_ = std::make_shared<LeaderBoundStreams>();
+  std::shared_ptr<Observers> observers_ = std::make_shared<Observers>();
   std::shared_ptr<std::vector<grpc::MethodCounters>> counters_;  // In the order of all_methods().
 };
 

@@ -1,7 +1,7 @@
 #include "net/etcd/start_gate.hpp"
 
+#include "core/replica/base/errors.hpp"
 #include "net/etcd/methods.hpp"
-#include "net/service/errors.hpp"
 
 #include <chrono>
 #include <utility>
@@ -10,54 +10,43 @@ namespace graftd::etcd {
 
 namespace {
 
-constexpr Duration stage_poll_interval = std::chrono::milliseconds(10);
-// How often all calls are examined while the stage stays the same.
-constexpr Duration call_scan_interval = std::chrono::seconds(1);
-
-bool is_status(const Method& method) { return method.path == "/maintenance/status"; }
-
-// While a member cannot become ready, operators need its member list, and the reason that Status
-// gives.
-StartStage required_stage(const Method& method) {
-  if (method.name.starts_with("/grpc.health.")) {
-    return StartStage::loading;
-  }
-  return is_status(method) || method.path == "/cluster/member/list" ? StartStage::loaded
-                                                                    : StartStage::ready;
-}
+// How late a call may end whose deadline has passed or whose client has left.
+constexpr Duration expiry_interval = std::chrono::seconds(1);
 
 }  // namespace
 
 bool StartGate::admits(const Method& method, bool requires_leader) const {
-  const StartStage stage = context_.options().member->stage;
-  return stage == StartStage::ready || (!requires_leader && stage >= required_stage(method));
+  const AdmittedCalls needed = requires_leader ? AdmittedCalls::all : method.admitted_with;
+  return context_.member_service().admitted_calls() >= needed;
 }
 
 void StartGate::hold(Call call) {
-  if (is_status(*call.method)) {
-    call.deadline = context_.authorizer().now() + ServiceContext::request_timeout;
+  if (const std::optional<Duration> timeout = call.method->start_timeout) {
+    call.deadline = context_.authorizer().now() + *timeout;
   }
   calls_.push_back(std::move(call));
-  if (!std::exchange(is_polling_, true)) {
-    context_.authorizer().post([this] { poll(); });
+  schedule_expiry();
+}
+
+void StartGate::release_calls() {
+  const Instant now = context_.authorizer().now();
+  for (Call& call : std::exchange(calls_, {})) {
+    if (!try_release(call, now)) {
+      calls_.push_back(std::move(call));
+    }
   }
 }
 
-void StartGate::poll() {
-  const Instant now = context_.authorizer().now();
-  const StartStage stage = context_.options().member->stage;
-  if (std::exchange(scanned_stage_, stage) != stage || now >= next_scan_at_) {
-    next_scan_at_ = now + call_scan_interval;
-    for (Call& call : std::exchange(calls_, {})) {
-      if (!try_release(call, now)) {
-        calls_.push_back(std::move(call));
-      }
-    }
+void StartGate::schedule_expiry() {
+  if (is_expiry_scheduled_ || calls_.empty()) {
+    return;
   }
-  is_polling_ = !calls_.empty();
-  if (is_polling_) {
-    context_.options().call_at(now + stage_poll_interval, [this] { poll(); });
-  }
+  is_expiry_scheduled_ = true;
+  context_.options().call_at(context_.authorizer().now() + expiry_interval, [this] {
+    is_expiry_scheduled_ = false;
+    release_calls();
+    schedule_expiry();
+  });
 }
 
 // A write must not be executed long after its client has given up.
@@ -66,9 +55,13 @@ bool StartGate::try_release(const Call& call, Instant now) const {
   if (owner == nullptr) {
     return true;
   }
-  if (now >= call.deadline || context_.options().member->is_stopping ||
-      call.account->is_abandoned()) {
-    call.done(to_grpc_status(service::starting_error()));
+  const Service service = context_.member_service();
+  if (service.has(ServiceState::stopping)) {
+    call.done(to_grpc_status(replica::unavailable_error(ServiceState::stopping)));
+  } else if (now >= call.deadline || call.account->is_abandoned()) {
+    const bool still_waits = !admits(*call.method, call.requires_leader);
+    const ServiceState cause = still_waits ? service.admission_state() : ServiceState::recovering;
+    call.done(to_grpc_status(replica::unavailable_error(cause)));
   } else if (admits(*call.method, call.requires_leader)) {
     call.done(std::nullopt);
   } else {

@@ -33,16 +33,17 @@ class StartGate {
   // Holds `call` until it is admitted, its deadline passes, its client leaves or the member stops.
   void hold(Call call);
 
+  // Lets the calls begin that the member now admits, and fails those that may wait no longer.
+  void release_calls();
+
  private:
-  void poll();
+  void schedule_expiry();
   // Returns true if `call` no longer waits.
   bool try_release(const Call& call, Instant now) const;
 
   ServiceContext& context_;
   std::vector<Call> calls_;
-  bool is_polling_ = false;
-  StartStage scanned_stage_ = StartStage::loading;
-  Instant next_scan_at_{};
+  bool is_expiry_scheduled_ = false;
 };
 
 }  // namespace graftd::etcd

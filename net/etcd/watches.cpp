@@ -285,13 +285,17 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
     }
   }
 
+  bool has_leader() const {
+    return context().member_service().leader_contact() == LeaderContact::present;
+  }
+
   // Returns true if a progress request has been completed.
   bool finish_progress() {
     if (!progress_revision_ || !watches_->try_pass_barrier()) {
       return false;
     }
     const std::optional<Revision> revision = std::exchange(progress_revision_, std::nullopt);
-    if (context().options().has_leader()) {
+    if (has_leader()) {
       queue_response(no_watch, latest_state(), revision);
     }
     return true;
@@ -305,7 +309,7 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
       return end_watch(output.id, *output.error, latest_state());
     }
     if (output.events.empty()) {
-      if (!output.is_before_start && context().options().has_leader()) {
+      if (!output.is_before_start && has_leader()) {
         send(make_response(output.id, latest_state(), output.revision));
       }
       return;

@@ -97,10 +97,10 @@ void visit_state_fields(Report& report, Visitor visit) {
   visit("netem_delay_us", report.netem_delay_us);
   visit("netem_device", report.netem_device);
   visit("address", report.address);
-  visit("outside", report.is_outside);
-  visit("recovering", report.is_recovering);
+  visit("service_states", report.service);
+  visit("apply_wait_us", report.apply_wait_us);
+  visit("join_stalled_us", report.join_stalled_us);
   visit("rolled_back", report.is_rolled_back);
-  visit("corrupt_alarm", report.has_corrupt_alarm);
   visit("stalled_us", report.stalled_us);
   visit("settings", report.settings);
   visit("uptime_us", report.uptime_us);
@@ -109,7 +109,6 @@ void visit_state_fields(Report& report, Visitor visit) {
   visit("last_exit", report.last_exit);
   visit("earlier_exit", report.earlier_exit);
   visit("clean_exit", report.was_exit_clean);
-  visit("condition", report.condition);
   visit("agreed_age_us", report.agreed_age_us);
   visit("scrubbed_age_us", report.scrubbed_age_us);
   visit("incident_age_us", report.incident_age_us);
@@ -166,6 +165,8 @@ void visit_report_fields(Report& report, Visitor visit) {
   visit("disk_fill_bytes_per_second", report.disk_fill_bytes_per_second);
   visit("cert_expires_us", report.cert_expires_us);
   visit("ca_expires_us", report.ca_expires_us);
+  visit("cert_overdue_us", report.cert_overdue_us);
+  visit("ca_overdue_us", report.ca_overdue_us);
   visit("busy_client", report.names.busy_client);
   visit("busy_prefix", report.names.busy_prefix);
   visit("stalled_client", report.names.stalled_client);
@@ -213,6 +214,18 @@ struct MetricWriter {
     }
   }
 
+  void operator()(std::string_view name, Service service) const {
+    key(name);
+    out += '[';
+    for (const ServiceState state : all_service_states()) {
+      if (state != ServiceState::serving && service.has(state)) {
+        out += out.back() == '[' ? "" : ",";
+        append_ascii_json_string(out, name_of(state));
+      }
+    }
+    out += ']';
+  }
+
   void operator()(std::string_view name, DialError value) const {
     (*this)(name, std::string(dial_error_code(value)));
   }
@@ -237,6 +250,35 @@ struct MetricWriter {
   }
 };
 
+// The previous release has the fields below instead of "service_states". Its clients and its vizor
+// read them during a rolling upgrade.
+void write_previous_service(const MemberReport& report, MetricWriter write) {
+  using enum ServiceState;
+  write("outside", !report.is_voter() && report.role != "learner");
+  write("recovering", report.service.has(recovering));
+  write("corrupt_alarm", report.service.has(corrupt_alarm));
+  if (report.service.is_withdrawn()) {
+    write("condition", std::string(name_of(report.service.state())));
+  } else if (report.service.has(degraded)) {
+    write("condition", std::string(name_of(degraded)));
+  }
+}
+
+Service read_previous_service(const boost::json::object& object) {
+  using enum ServiceState;
+  Service service{parse_service_state(net::get_string(object, "condition")).value_or(serving)};
+  if (net::get_bool(object, "recovering")) {
+    service.add(recovering);
+  }
+  if (net::get_bool(object, "outside")) {
+    service.add(service.has(recovering) ? joining : outside);
+  }
+  if (net::get_bool(object, "corrupt_alarm")) {
+    service.add(corrupt_alarm);
+  }
+  return service;
+}
+
 struct MetricReader {
   const boost::json::object& object;
 
@@ -251,6 +293,19 @@ struct MetricReader {
 
   void operator()(std::string_view name, std::string& value) const {
     value = truncate_utf8(net::get_string(object, name), report_text_bytes_max);
+  }
+
+  void operator()(std::string_view name, Service& service) const {
+    const boost::json::array* states = net::find_array(object, name);
+    if (states == nullptr) {
+      service = read_previous_service(object);
+      return;
+    }
+    for (const boost::json::value& state : *states) {
+      if (state.is_string()) {
+        service.add(parse_service_state(state.get_string()).value_or(ServiceState::serving));
+      }
+    }
   }
 
   void operator()(std::string_view name, DialError& value) const {
@@ -285,6 +340,15 @@ std::optional<std::int64_t> MemberReport::certificate_left_us() const {
   return std::min(*cert_expires_us, ca_expires_us.value_or(*cert_expires_us)) - cluster_time_us();
 }
 
+bool MemberReport::is_voter() const {
+  return role != "learner" && !service.has(ServiceState::joining) &&
+         !service.has(ServiceState::outside);
+}
+
+bool MemberReport::knows_its_data() const {
+  return !is_public && !service.has(ServiceState::recovering);
+}
+
 void MemberReport::withhold_names() {
   names = {};
   for (LimitUse& use : limits) {
@@ -309,6 +373,7 @@ const PeerMetrics* MemberReport::find_peer(const std::string& peer) const {
 
 std::string encode_report(const MemberReport& report) {
   std::string out = "{";
+  write_previous_service(report, MetricWriter{out});
   visit_report_fields(report, MetricWriter{out});
   return out + "}";
 }
@@ -341,6 +406,24 @@ std::optional<MemberReport> report_in_event(std::string_view line) {
 std::optional<MemberReport> report_in_status(const boost::json::object& status) {
   const boost::json::object* health = net::find_object(status, "health");
   return health != nullptr ? parse_report(*health) : std::nullopt;
+}
+
+std::optional<MemberReport> report_in_health(std::string_view body,
+                                             std::string id,
+                                             std::int64_t now_us) {
+  const std::optional<boost::json::value> value = net::parse_json(body, {});
+  if (!value || !value->is_object()) {
+    return std::nullopt;
+  }
+  const auto state = parse_service_state(net::get_string(value->get_object(), "service"));
+  if (!state) {
+    return std::nullopt;
+  }
+  return MemberReport{.id = std::move(id),
+                      .time_us = now_us,
+                      .service = {*state},
+                      .observed_us = now_us,
+                      .is_public = true};
 }
 
 }  // namespace graftd::health

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/dial_error.hpp"
+#include "core/service_state.hpp"
 
 #include <boost/json/object.hpp>
 
@@ -164,10 +165,9 @@ struct MemberReport {
 
   std::string cluster{};
   std::int64_t term = 0;
-  std::string leader{};         // Empty if the member is not in contact with a leader.
-  std::string address{};        // For clients.
-  bool is_outside = false;      // The member's own configuration does not list it.
-  bool is_recovering = false;   // It has not caught up since its start.
+  std::string leader{};   // Empty if the member is not in contact with a leader.
+  std::string address{};  // For clients.
+  Service service{};
   bool is_rolled_back = false;  // Its directory is an older copy, and it awaits readmission.
   std::int64_t stalled_us = 0;  // How long its log has had entries of which none was applied.
   std::string settings{};       // "name=value ..." for those that all members should share.
@@ -181,13 +181,14 @@ struct MemberReport {
   // The previous release reports none of these.
   std::optional<std::int64_t> leaderless_us{};  // How long the member has run without a leader.
   std::int64_t election_timeout_us = 500'000;
+  std::int64_t apply_wait_us = 0;                 // See ServiceFacts.
+  std::optional<std::int64_t> join_stalled_us{};  // How long a joining member has come no closer.
   std::vector<InjectedFault> faults{};
   // A `tc netem` delay that has cut the member off, until its peers have had time to reconnect.
   std::optional<std::int64_t> netem_delay_us{};
   std::string netem_device{};
 
   // See IntegrityStatus. An age is nullopt if that has not happened.
-  std::string condition{};  // Empty if the member is intact.
   std::optional<std::int64_t> agreed_age_us{};
   std::optional<std::int64_t> scrubbed_age_us{};
   std::optional<std::int64_t> incident_age_us{};
@@ -232,7 +233,6 @@ struct MemberReport {
   std::int64_t largest_prefix_percent = 0;  // Its share of the data; 0 while there is room.
   std::string quota_member{};  // The member with the smallest quota, which applies to all.
   std::string alarm{};         // The NOSPACE alarm: "automatic", "strict", "manual" or empty.
-  bool has_corrupt_alarm = false;
 
   bool disk_full = false;  // The free space is below the reserve.
   std::optional<std::int64_t> disk_free_bytes{};
@@ -242,6 +242,9 @@ struct MemberReport {
 
   std::optional<std::int64_t> cert_expires_us{};  // The end of the validity of tls.crt.
   std::optional<std::int64_t> ca_expires_us{};    // The same for the last CA in ca.crt to expire.
+  // When their renewals are overdue. Earlier releases do not report this.
+  std::optional<std::int64_t> cert_overdue_us{};
+  std::optional<std::int64_t> ca_overdue_us{};
   std::vector<PeerMetrics> peers{};
   std::vector<ClientFailure> failures{};
   std::vector<UnstartedPeer> unstarted{};
@@ -252,6 +255,7 @@ struct MemberReport {
   // The observer sets both; they are not encoded.
   std::int64_t observed_us = 0;
   bool is_shipped = false;
+  bool is_public = false;  // See report_in_health(). It is not encoded either.
   bool operator==(const MemberReport&) const = default;
 
   // Returns the time of the report on the members' median clock.
@@ -259,6 +263,12 @@ struct MemberReport {
 
   // Returns the time until the certificate or its CA expires, or nullopt without a certificate.
   std::optional<std::int64_t> certificate_left_us() const;
+
+  // Returns true if the member's own configuration lists it as a voter.
+  bool is_voter() const;
+
+  // Returns false while the sizes and counts of the member's store may be incomplete.
+  bool knows_its_data() const;
 
   // Clears what only administrators may see.
   void withhold_names();
@@ -279,5 +289,15 @@ std::optional<MemberReport> parse_report(const boost::json::object& object);
 // one.
 std::optional<MemberReport> report_in_event(std::string_view line);
 std::optional<MemberReport> report_in_status(const boost::json::object& status);
+
+// The request that a member answers at once, without credentials, a quorum or an open store.
+inline constexpr const char* public_health_target = "/health?verbose&serializable=true";
+
+// Turns the body of the response to that request, whatever its HTTP status, into a public report,
+// which has only `id`, the member's most important state, and `now_us` as both of its times. `id`
+// is the member's address if its name is unknown. Returns nullopt if the body names no known state.
+std::optional<MemberReport> report_in_health(std::string_view body,
+                                             std::string id,
+                                             std::int64_t now_us);
 
 }  // namespace graftd::health

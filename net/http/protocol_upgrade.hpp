@@ -41,6 +41,8 @@ class UpgradedConnection {
   virtual void drain() = 0;
   // Closes the connection immediately, abandoning the requests in flight.
   virtual void close() = 0;
+  // Applies the policy that Server::set_grpc_policy() has just set.
+  virtual void on_policy_change() = 0;
 };
 
 // Takes over a connection on which the client began HTTP/2, and returns the object that serves it.

@@ -285,13 +285,19 @@ void Server::listen(const std::string& host, std::uint16_t port) {
   listen({.address = {host, port}});
 }
 
-void Server::share_listener(const Server& primary) {
-  State::Listener& shared = primary.state_->listeners.back();
-  const int descriptor = ::fcntl(shared.acceptor.native_handle(), F_DUPFD_CLOEXEC, 0);
-  if (descriptor < 0) {
+void Server::share_listener(const net::ListeningSocket& socket) {
+  const int duplicate = ::fcntl(socket.descriptor(), F_DUPFD_CLOEXEC, 0);
+  if (duplicate < 0) {
     throw std::system_error(errno, std::generic_category(), "cannot share a listening socket");
   }
-  state_->add_listener(shared.address, descriptor);
+  state_->add_listener(socket.address(), duplicate);
+}
+
+void Server::set_grpc_policy(ConnectionPolicy policy) {
+  state_->grpc_policy = policy;
+  for (const std::shared_ptr<UpgradedConnection>& upgraded : state_->live_upgraded_connections()) {
+    upgraded->on_policy_change();
+  }
 }
 
 std::uint16_t Server::port() const {

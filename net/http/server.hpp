@@ -1,5 +1,6 @@
 #pragma once
 
+#include "core/service_state.hpp"
 #include "core/types.hpp"
 #include "net/clients/client_budget.hpp"
 #include "net/http/latency_metrics.hpp"
@@ -239,10 +240,11 @@ class Server {
   std::uint16_t listen(const net::ListenAddress& address);
   // Listens on a TCP address. An empty host means 0.0.0.0, and port 0 picks a free port.
   void listen(const std::string& host, std::uint16_t port);
-  // Starts accepting connections from the socket that the latest listen() of `primary` has opened.
-  // Each connection goes to whichever server accepts it first. Throws std::runtime_error on
-  // failure.
-  void share_listener(const Server& primary);
+  // Starts accepting connections from a duplicate of `socket`. Each connection goes to whichever
+  // server accepts it first. Throws std::runtime_error on failure.
+  void share_listener(const net::ListeningSocket& socket);
+  // Sets what happens to the HTTP/2 connections of gRPC clients; see net/http2/connection.hpp.
+  void set_grpc_policy(ConnectionPolicy policy);
   // Returns the port of the server's first address. Requires: the server is listening.
   std::uint16_t port() const;
 

@@ -81,6 +81,7 @@ struct Server::State : std::enable_shared_from_this<State> {
       websocket_handlers;
 
   UpgradeHandler http2_handler;
+  ConnectionPolicy grpc_policy = ConnectionPolicy::accept;
   std::vector<std::weak_ptr<UpgradedConnection>> upgraded_connections;
   // Expired entries are removed when upgraded_connections reaches this size.
   std::size_t upgraded_prune_size = 0;

@@ -25,6 +25,10 @@ constexpr std::string_view continue_line = "HTTP/1.1 100 Continue\r\n\r\n";
 // list nodes.
 constexpr std::size_t connection_overhead_bytes = 1 << 10;
 
+// How long a stopping server waits for a connection's first request. Clients retry only on a reused
+// connection, so a probe that has just connected would otherwise fail at a reload.
+constexpr Duration first_request_grace = std::chrono::milliseconds(500);
+
 }  // namespace
 
 Session::Session(std::shared_ptr<Server::State> state, Socket socket, std::string remote)
@@ -96,16 +100,15 @@ void Session::on_handshake(const tls::HandshakeResult& handshake) {
     }
     return read();
   }
-  const std::string& certificate = handshake.rejected_certificate;
-  const std::string subject =
-      certificate.empty() ? "a connection" : "a connection with " + certificate;
-  report_rejection(subject, handshake.reason);
-  if (!is_plaintext) {
-    state_->budget->activity().add_error(
-        {.client = account_->name(), .method = subject},
-        {certificate.empty() ? "tls_handshake" : "certificate_rejected", handshake.reason});
+  if (handshake.probe_bytes_left) {
+    possible_probe_ = std::make_unique<tls::HandshakeResult>(handshake);
     return linger();
   }
+  if (!is_plaintext) {
+    report_failed_handshake(handshake);
+    return linger();
+  }
+  report_rejection("a connection", handshake.reason);
   reject(json_error(
       400,
       "tls_required",
@@ -113,6 +116,16 @@ void Session::on_handshake(const tls::HandshakeResult& handshake) {
           ? "this port requires TLS; use an https:// URL"
           : "this port requires TLS; pass -certs DIR (a directory created by `graftd cert "
             "new`) to graftd, or use https:// and DIR/ca.crt with other clients"));
+}
+
+void Session::report_failed_handshake(const tls::HandshakeResult& handshake) const {
+  const std::string& certificate = handshake.rejected_certificate;
+  const std::string subject =
+      certificate.empty() ? "a connection" : "a connection with " + certificate;
+  report_rejection(subject, handshake.reason);
+  state_->budget->activity().add_error(
+      {.client = account_->name(), .method = subject},
+      {certificate.empty() ? "tls_handshake" : "certificate_rejected", handshake.reason});
 }
 
 void Session::report_rejection(std::string subject, std::string reason) const {
@@ -453,6 +466,10 @@ void Session::process_input(boost::system::error_code ec, std::size_t size) {
 void Session::discard_input(std::size_t size) {
   const std::size_t steps_before = linger_bytes_ / linger_step_bytes;
   linger_bytes_ += size;
+  if (possible_probe_ && linger_bytes_ > possible_probe_->probe_bytes_left) {
+    report_failed_handshake(*possible_probe_);
+    possible_probe_.reset();
+  }
   if (linger_bytes_ / linger_step_bytes > steps_before) {
     deadline_ = std::min(SteadyClock::now() + linger_time, request_deadline_);
   }
@@ -701,9 +718,18 @@ void Session::close_when_idle() {
   if (on_shutdown_) {
     return on_shutdown_();
   }
-  if (phase_ == Phase::idle || (phase_ == Phase::header && reader_.buffered().empty())) {
-    close();
+  if (phase_ != Phase::idle && !is_awaiting_request()) {
+    return;
   }
+  if (request_id_ > 0) {
+    return close();
+  }
+  const auto timer = std::make_shared<Timer>(state_->loop.get_executor(), first_request_grace);
+  timer->async_wait([timer, weak = weak_from_this()](boost::system::error_code /*error*/) {
+    if (const auto self = weak.lock(); self && self->is_awaiting_request()) {
+      self->close();
+    }
+  });
 }
 
 void Session::close() {

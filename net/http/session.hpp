@@ -72,6 +72,7 @@ class Session final : public ExchangeOwner, public std::enable_shared_from_this<
   void reject_request(Response response);
   void drop_request();
   void report_rejection(std::string subject, std::string reason) const;
+  void report_failed_handshake(const tls::HandshakeResult& handshake) const;
   void extend_body_deadline();
   void send_continue();
   void dispatch();
@@ -150,6 +151,8 @@ class Session final : public ExchangeOwner, public std::enable_shared_from_this<
   std::function<void()> on_shutdown_;
   bool is_streaming_ = false;     // The first part of a streamed response has been written.
   std::size_t linger_bytes_ = 0;  // Bytes of input discarded so far.
+  // A failed handshake that is reported only if a request follows it.
+  std::unique_ptr<tls::HandshakeResult> possible_probe_;
 
   std::shared_ptr<Exchange> exchange_;  // The current request, from its admission to its dispatch.
   net::Charge buffer_memory_;

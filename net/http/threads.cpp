@@ -87,16 +87,19 @@ void ServerPool::on_http2(
 }
 
 void ServerPool::listen(const std::string& host, std::uint16_t port) {
-  listen({.address = {host, port}});
+  share_listener(net::ListeningSocket({.address = {host, port}}));
 }
 
-std::uint16_t ServerPool::listen(const net::ListenAddress& address) {
-  Server& primary = shards_.front()->server;
-  const std::uint16_t bound = primary.listen(address);
-  for (std::size_t i = 1; i < shards_.size(); ++i) {
-    shards_[i]->server.share_listener(primary);
+void ServerPool::share_listener(const net::ListeningSocket& socket) {
+  for (const std::unique_ptr<Shard>& shard : shards_) {
+    shard->server.share_listener(socket);
   }
-  return bound;
+}
+
+void ServerPool::set_grpc_policy(ConnectionPolicy policy) {
+  for (const std::unique_ptr<Shard>& shard : shards_) {
+    asio::post(shard->loop, [&server = shard->server, policy] { server.set_grpc_policy(policy); });
+  }
 }
 
 std::uint16_t ServerPool::port() const { return shards_.front()->server.port(); }

@@ -60,9 +60,12 @@ class ServerPool {
       const std::function<std::function<std::shared_ptr<UpgradedConnection>(ConnectionHandoff)>(
           boost::asio::io_context& server_loop)>& make_handler);
 
-  // Makes all servers accept connections on `address` too, and returns the port that is bound. May
-  // block on a DNS lookup, and throws std::runtime_error on failure. Call it before start().
-  std::uint16_t listen(const net::ListenAddress& address);
+  // Calls Server::set_grpc_policy() on the thread of each server.
+  void set_grpc_policy(ConnectionPolicy policy);
+
+  // Makes all servers accept connections from `socket` too. Throws std::runtime_error on failure.
+  // Call it before start().
+  void share_listener(const net::ListeningSocket& socket);
   // Listens on a TCP address; port 0 picks a free port.
   void listen(const std::string& host, std::uint16_t port);
   // Returns the port of the first address. Requires: listen() has succeeded.

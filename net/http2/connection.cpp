@@ -61,7 +61,50 @@ void Connection::start() {
         });
       });
   flood_guard_.renew(client_.is_anonymous());
+  if (server_->grpc_policy != ConnectionPolicy::accept) {
+    withholding_ = std::make_unique<http::Timer>(channel_.socket().get_executor());
+    on_policy_change();
+  }
+  if (server_->stopping) {
+    drain();
+  }
   schedule_timeout_check();
+  schedule_flush();
+}
+
+void Connection::on_policy_change() {
+  if (server_->stopping) {
+    return;
+  }
+  if (!withholding_) {
+    if (server_->grpc_policy == ConnectionPolicy::refuse) {
+      drain();
+    }
+    return;
+  }
+  switch (server_->grpc_policy) {
+    case ConnectionPolicy::accept:
+      return release_settings();
+    case ConnectionPolicy::defer:
+      return withhold_settings(limits_.stall_timeout);
+    case ConnectionPolicy::refuse:
+      return withhold_settings(limits_.refusal_delay);
+  }
+}
+
+// Closes the connection if it still withholds its settings after `timeout`.
+void Connection::withhold_settings(Duration timeout) {
+  withholding_->expires_after(timeout);
+  withholding_->async_wait([weak = weak_from_this()](boost::system::error_code canceled) {
+    if (const auto self = weak.lock(); self && !canceled && self->withholding_) {
+      self->close();
+    }
+  });
+}
+
+void Connection::release_settings() {
+  withholding_.reset();
+  timeouts_.on_stream_close(http::SteadyClock::now());  // The wait does not count as idle time.
   schedule_flush();
 }
 
@@ -83,6 +126,9 @@ void Connection::go_away() {
 void Connection::drain() {
   if (is_closed_) {
     return;
+  }
+  if (withholding_) {
+    return withhold_settings(limits_.refusal_delay);  // A probe's request may be on its way.
   }
   go_away();
   must_linger_ = must_linger_ || !streams_.empty();
@@ -262,7 +308,16 @@ void Connection::open_stream(std::int32_t id, bool has_body) {
     nghttp2_submit_rst_stream(session(), NGHTTP2_FLAG_NONE, id, NGHTTP2_REFUSED_STREAM);
     return;
   }
+  if (withholding_) {
+    release_settings();
+  }
+  if (server_->stopping) {
+    go_away();  // drain() has waited for this request.
+  }
   if (protocol_->recognizes_header()) {
+    if (server_->grpc_policy == ConnectionPolicy::refuse) {
+      go_away();  // The client has not waited for the settings. Its call learns the reason.
+    }
     protocol_->open_stream(*this, id, header_.is_truncated());
   } else {
     open_request(id, has_body);
@@ -375,6 +430,9 @@ void Connection::flush() {
 }
 
 void Connection::write_frames() {
+  if (withholding_) {
+    return;
+  }
   thread_local std::string batch;
   for (std::size_t batches = 0; !is_closed_ && !channel_.is_writing(); ++batches) {
     if (batches == write_batches_per_flush) {
@@ -481,6 +539,9 @@ Duration Connection::idle_timeout() const {
 }
 
 void Connection::check_timeouts() {
+  if (withholding_) {
+    return;
+  }
   if (channel_.is_writing() && now_ - channel_.write_started_at() > stall_timeout()) {
     return close_with_reason("does not read its responses");
   }
@@ -493,7 +554,7 @@ void Connection::check_timeouts() {
     case Timeouts::Verdict::header_is_late:
       return close_with_reason("did not complete its settings or request headers in time");
     case Timeouts::Verdict::is_idle:
-      return drain();
+      return is_going_away_ ? close() : drain();
     case Timeouts::Verdict::needs_ping:
       nghttp2_submit_ping(session(), NGHTTP2_FLAG_NONE, nullptr);
       return schedule_flush();

@@ -29,6 +29,11 @@
 // blocked is not read, and each turn of a connection on the event loop is bounded and counts toward
 // its user's share (net/clients/cpu_shares.hpp).
 //
+// A gRPC client uses a connection only after it has received the server's SETTINGS frame, whereas
+// a probe sends its request right after its preface (RFC 9113 §3.4). While the server's policy is
+// to defer or refuse gRPC clients, a new connection therefore withholds its settings until a
+// request arrives. A GOAWAY would not suffice, because the client would connect again at once.
+//
 // Connection::flush() drives the connection: it resumes waiting streams, writes frames and then
 // resumes the input. Each other class owns one part of the state:
 //
@@ -59,6 +64,7 @@ class Connection final : public http::UpgradedConnection,
   void drain() override;
   // Closes the socket immediately and cancels all streams. Idempotent.
   void close() override;
+  void on_policy_change() override;
 
   // ---- For the streams ----
 
@@ -121,6 +127,8 @@ class Connection final : public http::UpgradedConnection,
   void check_timeouts();
   Duration idle_timeout() const;
   void go_away();
+  void withhold_settings(Duration timeout);
+  void release_settings();
   // Must not be called from an nghttp2 callback.
   void close_with_reason(std::string_view reason);
 
@@ -144,6 +152,7 @@ class Connection final : public http::UpgradedConnection,
   std::string unread_;  // Input that has been read but not passed to nghttp2.
   http::Timer retry_timer_{channel_.socket().get_executor()};
   http::Timer timeout_timer_{channel_.socket().get_executor()};
+  std::unique_ptr<http::Timer> withholding_;  // Set while the settings are withheld.
   bool may_read_once_ = false;     // A throttled connection is read once per throttle interval.
   bool is_input_overdue_ = false;  // A blocked write has completed.
   bool is_retry_scheduled_ = false;

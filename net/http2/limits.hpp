@@ -40,6 +40,9 @@ struct Limits {
   Duration idle_timeout = std::chrono::hours(1);
   // Replaces the two timeouts above on an anonymous connection, and limits each of its calls.
   Duration anonymous_timeout = std::chrono::seconds(10);
+  // While gRPC clients are refused, a new connection is closed unless it sends a request in this
+  // time.
+  Duration refusal_delay = std::chrono::milliseconds(250);
   // A client that has sent nothing for this long receives a PING.
   Duration ping_interval = std::chrono::minutes(2);
 

@@ -104,7 +104,7 @@ constexpr std::array route_docs = {
              "/join",
              "Add a running node, and wait until it has caught up",
              json_media_type},
-    RouteDoc{"GET", "/v1/status", "/v1/status", "Show the status of this node"},
+    RouteDoc{"GET", "/v1/status", "/v1/status", "Show the service state and status of this node"},
     RouteDoc{"GET", "/v1/members", "/v1/members", "List members with their replication progress"},
     RouteDoc{
         "POST", "/v1/members", "/v1/members", "Add a member before it is started", json_media_type},
@@ -164,7 +164,7 @@ struct ParameterDoc {
 constexpr std::array query_parameters = {
     ParameterDoc{"timeout", "string", "request timeout, such as 500ms or 2s"},
     ParameterDoc{"entry", "integer", "also return the term and log hash at this log index"},
-    ParameterDoc{"verbose", "boolean", "list the checks even if all of them pass"},
+    ParameterDoc{"verbose", "boolean", "list all checks; /health adds the field service"},
     ParameterDoc{"exclude", "string", "skip this check or alarm (repeatable)"},
     ParameterDoc{"serializable", "boolean", "true to check only this node, without a quorum"},
     ParameterDoc{

@@ -3,7 +3,6 @@
 #include "core/kv/quota/alarms.hpp"
 #include "core/kv/request.hpp"
 #include "core/replica/base/effects.hpp"
-#include "core/replica/base/errors.hpp"
 #include "net/encoding/json_text.hpp"
 #include "net/rest/responses.hpp"
 
@@ -40,11 +39,12 @@ struct ProbeState {
   bool is_health = false;  // The path is /health.
   bool is_verbose = false;
   std::array<bool, check_names.size()> is_selected{};
-  std::vector<kv::AlarmType> checked_alarms{};  // For /health.
+  std::vector<std::string> excluded_alarms{};  // For /health.
 
   std::array<std::string, check_names.size()> failures{};  // Empty for a check that passed.
   std::string health_reason{};  // Why /health fails, unless the reason is a failed read.
   std::string warning{};
+  ServiceState state = ServiceState::serving;
   http::Headers state_headers{};
 };
 
@@ -56,18 +56,18 @@ ProbeState select_checks(const Call& call) {
   };
   const std::string& path = call.route.key;
   ProbeState probe{.route = call.route, .is_health = path == "/health"};
+  probe.is_verbose = std::ranges::any_of(
+      call.query, [](const auto& parameter) { return parameter.first == "verbose"; });
   if (probe.is_health) {
     probe.is_selected[has_parameter("serializable", "true") ? serializable_read
                                                             : linearizable_read] = true;
-    for (const kv::AlarmType alarm : {kv::AlarmType::no_space, kv::AlarmType::corrupt}) {
-      if (!has_parameter("exclude", kv::name_of(alarm))) {
-        probe.checked_alarms.push_back(alarm);
+    for (const auto& [name, value] : call.query) {
+      if (name == "exclude") {
+        probe.excluded_alarms.emplace_back(value);
       }
     }
     return probe;
   }
-  probe.is_verbose = std::ranges::any_of(
-      call.query, [](const auto& parameter) { return parameter.first == "verbose"; });
   for (std::size_t check = 0; check < check_names.size(); ++check) {
     const bool is_default = path == "/readyz" || (path == "/livez" && check == serializable_read);
     probe.is_selected[check] = is_default ? !has_parameter("exclude", check_names[check])
@@ -76,105 +76,124 @@ ProbeState select_checks(const Call& call) {
   return probe;
 }
 
-bool has_leader_contact(const kv::StatusResponse& status) {
-  return status.leader && status.leader_contact_ms >= 0 &&
-         (status.role == RaftRole::leader || status.role == RaftRole::follower);
+// The effect of one ServiceState on the probes.
+struct ProbeEffect {
+  std::vector<ProbeCheck> failed_checks{};
+  std::string_view health_reason{};  // If set, /health fails with this reason.
+  // If set, that includes /health?serializable=true, unless the probe excludes this alarm.
+  std::string_view alarm{};
+};
+
+// A member that cannot write stays ready, so that it blocks neither the start of other members nor
+// the reads that it can serve.
+ProbeEffect effect_of(ServiceState state) {
+  using enum ServiceState;
+  switch (state) {
+    case excluded:
+    case reloading:
+    case repairing:
+    case verifying:
+      return {{data_corruption, serializable_read, linearizable_read}};
+    case starting:
+      return {{data_corruption, serializable_read, linearizable_read, non_learner}};
+    case awaiting_leader:
+    case recovering:
+      return {{serializable_read}};
+    case stopping:
+    case blocked:
+    case awaiting_voters:
+    case lagging:
+      return {{linearizable_read}};
+    case joining:
+    case outside:
+    case learner:
+      return {{non_learner}};
+    case no_leader:
+    case electing:
+      return {{linearizable_read}, "RAFT NO LEADER"};
+    case corrupt_alarm:
+      return {{data_corruption}, "ALARM CORRUPT", "CORRUPT"};
+    case nospace_alarm:
+      return {{}, "ALARM NOSPACE", "NOSPACE"};
+    case disk_full:
+      return {{}, "DISK FULL", "NOSPACE"};
+    case disk_stalled:
+      return {{}, "DISK STALLED"};
+    case duplicate_peer:
+      return {{}, "DUPLICATE MEMBER"};
+    case backlog:
+    case degraded:
+    case serving:
+      break;
+  }
+  return {};
 }
 
-std::string describe_lag(const kv::StatusResponse& status) {
-  const std::string applied =
-      fmt::format("this node has applied entry {}", status.applied_index.value);
-  return status.recent_leader_commit > status.applied_index
-             ? fmt::format("{}, but the leader has committed entry {}",
-                           applied,
-                           status.recent_leader_commit.value)
-             : applied + " and is waiting for the leader's commit index";
-}
-
-// Returns why the node rejects some requests, or an empty string. That does not affect readiness,
-// so that it blocks neither the start of other nodes nor the reads that this node can serve.
-std::string readiness_warning(const kv::StatusResponse& status) {
-  if (status.quota.alarms.has(kv::AlarmType::no_space)) {
-    return "the NOSPACE alarm is active, so writes that add data are rejected";
-  }
-  if (status.disk_space != DiskSpace::enough) {
-    return "the disk is full";
-  }
-  if (status.is_disk_stalled) {
-    return "the disk has stalled";
-  }
-  return "";
-}
-
-// Returns why /health fails although the member may serve reads, or an empty string. A probe that
-// excludes the NOSPACE alarm, or that asks only for a local read, is a liveness probe, and
-// restarting the member would not repair its disk.
-std::string write_obstacle(const ProbeState& probe, const kv::StatusResponse& status) {
-  for (const kv::AlarmType alarm : probe.checked_alarms) {
-    if (status.quota.alarms.has(alarm)) {
-      return fmt::format("ALARM {}", kv::name_of(alarm));
+// As on etcd, an alarm takes precedence over the lack of a leader, of which it may be the cause.
+std::string_view health_reason(const ProbeState& probe, Service service) {
+  std::string_view reason;
+  for (const ServiceState state : all_service_states()) {
+    if (!service.has(state)) {
+      continue;
     }
-    if (alarm == kv::AlarmType::no_space && status.disk_space != DiskSpace::enough) {
-      return "DISK FULL";
+    const ProbeEffect effect = effect_of(state);
+    const bool is_checked = effect.alarm.empty()
+                                ? probe.is_selected[linearizable_read]
+                                : std::ranges::count(probe.excluded_alarms, effect.alarm) == 0;
+    if (!is_checked || effect.health_reason.empty()) {
+      continue;
+    }
+    reason = effect.health_reason;
+    if (state != ServiceState::no_leader && state != ServiceState::electing) {
+      break;
     }
   }
-  const bool is_stalled = status.is_disk_stalled && status.disk_space != DiskSpace::none;
-  return is_stalled && probe.is_selected[linearizable_read] ? "DISK STALLED" : "";
+  return reason;
 }
 
-// Records the checks that `status` decides. Returns true if a linearizable read has to follow.
-bool check_status(ProbeState& probe, const kv::StatusResponse& status) {
-  if (status.quota.alarms.has(kv::AlarmType::corrupt)) {
-    probe.failures[data_corruption] = "alarm activated: CORRUPT";
+// Records the checks that `service` decides. Returns true if a linearizable read has to follow.
+bool check_service(ProbeState& probe, Service service) {
+  probe.state = service.state();
+  for (const ServiceState state : all_service_states()) {
+    // /health gives a lagging member the time of its read.
+    if (!service.has(state) || (probe.is_health && state == ServiceState::lagging)) {
+      continue;
+    }
+    const ProbeEffect effect = effect_of(state);
+    for (const ProbeCheck check : effect.failed_checks) {
+      if (probe.failures[check].empty()) {
+        probe.failures[check] = reason_for(state);
+      }
+    }
+    if (effect.failed_checks.empty() && probe.warning.empty()) {
+      probe.warning = reason_for(state);
+    }
   }
-  if (!status.is_voter) {
-    probe.failures[non_learner] = status.is_member ? "not supported for learner"
-                                                   : "this node is not a member of a cluster yet";
+  if (probe.is_health && service.is_withdrawn()) {
+    // A restart would not help, so the form of /health that serves as a liveness probe passes.
+    probe.failures[serializable_read].clear();
+  } else if (probe.is_health) {
+    probe.health_reason = health_reason(probe, service);
   }
-  probe.warning = readiness_warning(status);
-  if (status.is_recovering) {
-    probe.failures[serializable_read] =
-        replica::recovering_error(status.leader.has_value()).message;
-  }
-  // A restart would not help, so the form of /health that serves as a liveness probe passes.
-  if (const Condition condition = status.integrity.condition; condition > Condition::degraded) {
-    const std::string reason = replica::out_of_service_error(condition).message;
-    probe.failures[data_corruption] = probe.failures[linearizable_read] = reason;
-    probe.failures[serializable_read] = probe.is_health ? "" : reason;
-    return false;
-  }
-  probe.health_reason = probe.is_health ? write_obstacle(probe, status) : "";
-  if (!probe.health_reason.empty() || !probe.is_selected[linearizable_read]) {
-    return false;
-  }
-  if (!has_leader_contact(status)) {
-    probe.health_reason = "RAFT NO LEADER";
-    probe.failures[linearizable_read] =
-        "this node has no leader; check that a majority of the voters is running and reachable";
-    return false;
-  }
-  if (!probe.is_health && !status.caught_up) {
-    probe.failures[linearizable_read] = describe_lag(status);
-    return false;
-  }
-  return true;
-}
-
-std::string_view visible_failure(const ProbeState& probe, std::size_t check) {
-  const std::string_view failure = probe.failures[check];
-  return probe.route.is_anonymous && !failure.empty() ? withheld_reason : failure;
+  return probe.is_selected[linearizable_read] && probe.failures[linearizable_read].empty() &&
+         probe.health_reason.empty();
 }
 
 http::Response render_health(const ProbeState& probe) {
-  const std::string_view failure = visible_failure(
-      probe, probe.is_selected[linearizable_read] ? linearizable_read : serializable_read);
-  if (probe.health_reason.empty() && failure.empty()) {
-    return {.headers = {{"Content-Type", "application/json"}},
-            .body = R"({"health":"true","reason":""})"};
+  const std::string& failure =
+      probe.failures[probe.is_selected[linearizable_read] ? linearizable_read : serializable_read];
+  std::string reason = probe.health_reason;
+  if (reason.empty() && !failure.empty()) {
+    reason = "RANGE ERROR:" + failure;
   }
-  const std::string reason =
-      probe.health_reason.empty() ? fmt::format("RANGE ERROR:{}", failure) : probe.health_reason;
-  return http::json_response(503, net::to_json_text({{"health", "false"}, {"reason", reason}}));
+  boost::json::object body{{"health", reason.empty() ? "true" : "false"}, {"reason", reason}};
+  if (probe.is_verbose) {
+    body["service"] = graftd::name_of(probe.state);
+  }
+  if (!reason.empty()) {
+    return http::json_response(503, net::to_json_text(body));
+  }
+  return {.headers = {{"Content-Type", "application/json"}}, .body = net::to_json_text(body)};
 }
 
 http::Response render_checks(const ProbeState& probe) {
@@ -182,7 +201,7 @@ http::Response render_checks(const ProbeState& probe) {
   std::string details;
   for (std::size_t check = 0; check < check_names.size(); ++check) {
     if (probe.is_selected[check]) {
-      const std::string_view failure = visible_failure(probe, check);
+      const std::string_view failure = probe.failures[check];
       has_passed = has_passed && failure.empty();
       details += failure.empty() ? fmt::format("[+]{} ok\n", check_names[check])
                                  : fmt::format("[-]{} failed: {}\n", check_names[check], failure);
@@ -225,9 +244,10 @@ std::string probe_failure(const kv::Response& body) {
 // needs no request, and fails only if the loop hangs, a condition that a restart fixes.
 void Prober::handle(const Call& call,
                     Duration loop_stall,
-                    bool sees_duplicate,
+                    Service service,
                     const http::Responder& respond) {
   ProbeState probe = select_checks(call);
+  probe.state = service.state();
   if (loop_stall >= loop_stall_max) {
     probe.failures.fill(fmt::format(
         "this node has made no progress for {} s; restart it and keep its log for a bug report",
@@ -237,23 +257,17 @@ void Prober::handle(const Call& call,
   if (call.route.key.starts_with("/livez")) {
     return respond(render_probe(probe));
   }
-  if (sees_duplicate && probe.is_health && probe.is_selected[linearizable_read]) {
-    probe.health_reason = "DUPLICATE MEMBER";
-    return respond(render_probe(probe));
-  }
-  auto on_status = [this, probe, respond](const replica::ClientResponse& result) mutable {
-    const auto* status = std::get_if<kv::StatusResponse>(&result.body);
-    if (status == nullptr) {
-      probe.route.is_anonymous = false;  // The node is starting, which is no secret.
-      probe.failures.fill(probe_failure(result.body));
-      return respond(render_probe(probe));
+  auto on_status = [this, probe, service, respond](const replica::ClientResponse& result) mutable {
+    if (const auto* status = std::get_if<kv::StatusResponse>(&result.body)) {
+      service = status->service;
+      add_state_headers(probe.state_headers, result);
     }
-    add_state_headers(probe.state_headers, result);
-    if (!check_status(probe, *status)) {
+    if (!check_service(probe, service)) {
       return respond(render_probe(probe));
     }
     read([probe, respond](const std::string& failure) mutable {
-      probe.failures[linearizable_read] = failure;
+      const bool is_withheld = probe.route.is_anonymous && !failure.empty();
+      probe.failures[linearizable_read] = is_withheld ? withheld_reason : failure;
       respond(render_probe(probe));
     });
   };

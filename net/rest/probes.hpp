@@ -28,11 +28,11 @@ class Prober {
   explicit Prober(service::SubmitFunction submit) : submit_(std::move(submit)) {}
 
   // Answers `call`, whose kind must be RouteKind::probe, immediately or later. `loop_stall` is the
-  // time since the last tick of the replica's event loop, and `sees_duplicate` is true while two
-  // processes run as one of the other members.
+  // time since the last tick of the replica's event loop. `service` is the latest published value,
+  // which counts while there is no replica.
   void handle(const Call& call,
               Duration loop_stall,
-              bool sees_duplicate,
+              Service service,
               const http::Responder& respond);
 
  private:

@@ -264,7 +264,7 @@ constexpr std::array routes = {
           false},
     probe_route("/livez", "verbose exclude"),
     probe_route("/readyz", "verbose exclude"),
-    probe_route("/health", "serializable exclude"),
+    probe_route("/health", "serializable exclude verbose"),
     probe_route("/livez/serializable_read"),
     probe_route("/readyz/data_corruption"),
     probe_route("/readyz/serializable_read"),

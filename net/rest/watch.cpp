@@ -164,7 +164,7 @@ bool WatchStream::step() {
   } else if (has_events) {
     sending_ = *std::move(output);
     send_events();
-  } else if (feed_->options().leader_contact() == replica::LeaderContact::lost) {
+  } else if (feed_->options().leader_contact() == LeaderContact::lost) {
     error_ = replica::leader_lost_error();
   } else if (output) {
     send_progress(output->revision);

@@ -267,7 +267,7 @@ void WatchFeed::wake_stalled() {
 // ---- The long poll ----
 
 void WatchFeed::poll() {
-  const bool has_lost_leader = options_.leader_contact() == replica::LeaderContact::lost;
+  const bool has_lost_leader = options_.leader_contact() == LeaderContact::lost;
   is_polling_ = true;
   authorizer_.read_changes(kv::WatchRequest{.range = {},
                                             .start_revision = dispatched_revision(),

@@ -50,7 +50,7 @@ using CallAtFunction = std::function<void(Instant, std::function<void()>)>;
 
 // The settings of a WatchFeed.
 struct WatchFeedOptions {
-  std::function<replica::LeaderContact()> leader_contact;
+  std::function<LeaderContact()> leader_contact;
   CallAtFunction call_at;
 };
 

@@ -140,4 +140,6 @@ std::uint16_t bound_port(int descriptor) {
   return address.sin6_family == AF_UNIX ? std::uint16_t{0} : ntohs(address.sin6_port);
 }
 
+ListeningSocket::~ListeningSocket() { ::close(descriptor_); }
+
 }  // namespace graftd::net

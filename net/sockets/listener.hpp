@@ -38,4 +38,23 @@ int open_listener(const ListenAddress& listen);
 // Returns the port to which the socket `descriptor` is bound, or 0 for a Unix socket.
 std::uint16_t bound_port(int descriptor);
 
+// Owns the result of open_listener().
+class ListeningSocket {
+ public:
+  explicit ListeningSocket(const ListenAddress& address)
+      : address_(address), descriptor_(open_listener(address)) {}
+
+  ~ListeningSocket();
+  ListeningSocket(const ListeningSocket&) = delete;
+  ListeningSocket& operator=(const ListeningSocket&) = delete;
+
+  const ListenAddress& address() const { return address_; }
+
+  int descriptor() const { return descriptor_; }
+
+ private:
+  ListenAddress address_;
+  int descriptor_;
+};
+
 }  // namespace graftd::net

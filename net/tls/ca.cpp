@@ -11,12 +11,13 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
+#include <utility>
 
 namespace graftd::tls {
 namespace {
 
 constexpr std::time_t seconds_per_day = 24 * 60 * 60;
-constexpr std::time_t warning_days = 30;
+constexpr std::time_t warning_seconds_max = 30 * seconds_per_day;
 
 std::uint64_t random_serial() {
   openssl::initialize();
@@ -167,14 +168,29 @@ bool is_valid_san(const std::string& host) {
 
 std::string format_day(std::time_t time) { return format_date(time); }
 
-std::string expiry_warning(std::time_t not_after, std::time_t now) {
+std::time_t Validity::overdue_at() const {
+  return not_after - std::clamp<std::time_t>((not_after - not_before) / 6, 0, warning_seconds_max);
+}
+
+bool is_more_urgent(const std::optional<Validity>& a,
+                    const std::optional<Validity>& b,
+                    std::time_t now) {
+  if (!a || !b) {
+    return a.has_value();
+  }
+  return std::pair(now < a->overdue_at(), a->not_after) <
+         std::pair(now < b->overdue_at(), b->not_after);
+}
+
+std::string expiry_warning(const Validity& validity, std::time_t now) {
+  if (now < validity.overdue_at()) {
+    return "";
+  }
+  const std::time_t not_after = validity.not_after;
   if (not_after <= now) {
     return "expired on " + format_day(not_after);
   }
   const std::time_t days = (not_after - now + seconds_per_day - 1) / seconds_per_day;
-  if (days > warning_days) {
-    return "";
-  }
   return fmt::format("{}, on {}",
                      days == 1 ? "expires within a day" : fmt::format("expires in {} days", days),
                      format_day(not_after));

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <ctime>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -29,11 +30,27 @@ struct Subject {
   std::vector<std::string> hosts{};  // The subject alternative names: DNS names and IP addresses.
 };
 
+// The period in which a certificate is valid. All times are in seconds since 1970.
+struct Validity {
+  std::time_t not_before = 0;
+  std::time_t not_after = 0;
+
+  // Returns the time from which the renewal is overdue: a sixth of the lifetime before the expiry,
+  // but at most 30 days. Tools such as cert-manager renew when a third remains.
+  std::time_t overdue_at() const;
+};
+
+// Returns true if `a` needs attention before `b`. Overdue certificates come first, and then those
+// that expire earlier. An absent certificate comes last.
+bool is_more_urgent(const std::optional<Validity>& a,
+                    const std::optional<Validity>& b,
+                    std::time_t now);
+
 // The fields of a parsed X.509 certificate that graftd uses.
 struct CertificateInfo {
   Subject subject;
-  std::string issuer;         // The common name of the issuing CA.
-  std::time_t not_after = 0;  // The expiry time, in seconds since 1970.
+  std::string issuer;  // The common name of the issuing CA.
+  Validity validity{};
 };
 
 // A certificate and its unencrypted private key, both as PEM text.
@@ -68,9 +85,8 @@ bool is_valid_san(const std::string& host);
 
 // Formats `time`, in seconds since 1970, as a UTC date such as "2027-01-31".
 std::string format_day(std::time_t time);
-// Returns a warning about a certificate that expires at `not_after`, such as "expires in 12 days,
-// on 2027-01-31" or "expired on 2027-01-31". Returns an empty string if more than 30 days remain
-// after `now`.
-std::string expiry_warning(std::time_t not_after, std::time_t now);
+// Returns a warning such as "expires in 12 days, on 2027-01-31" or "expired on 2027-01-31", or an
+// empty string if the renewal of the certificate is not overdue at `now`.
+std::string expiry_warning(const Validity& validity, std::time_t now);
 
 }  // namespace graftd::tls

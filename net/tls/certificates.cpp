@@ -46,9 +46,9 @@ struct LoadedCertificates {
   PemFiles files;
   std::shared_ptr<Context> context;
   std::vector<CertificateInfo> cas{};
-  // With a separate client certificate, this is the certificate that expires first.
   std::optional<CertificateInfo> own_certificate{};
-  std::string own_file{};  // The file of `own_certificate`.
+  // The file and the validity of each certificate that this process presents.
+  std::vector<std::pair<std::string, Validity>> presented{};
   // Describes the certificates that load, but that OpenSSL will reject in a handshake.
   std::set<std::string> warnings{};
 };
@@ -105,7 +105,6 @@ openssl::Owned<SSL_CTX> make_strict_context(const Protocol& protocol) {
   SSL_CTX_set_session_cache_mode(native, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_num_tickets(native, 0);
   SSL_CTX_set_mode(native, SSL_MODE_NO_AUTO_CHAIN);
-  SSL_CTX_set_read_ahead(native, 1);
   SSL_CTX_set_alpn_select_cb(native, select_alpn_protocol, nullptr);
   // Trust a CA in ca.crt even if it is an intermediate, so that a cluster's CA can be issued by a
   // company CA that is not itself trusted.
@@ -139,6 +138,7 @@ PemFiles generate_files(int days) {
 }
 
 CertificateInfo use_own_certificate(SSL_CTX* context,
+                                    LoadedCertificates& loaded,
                                     const PemFiles& files,
                                     const Files& names,
                                     const CertificatesOptions& options) {
@@ -152,10 +152,12 @@ CertificateInfo use_own_certificate(SSL_CTX* context,
       fmt::format("{} cannot be used; {}", names.certificate, strength_advice);
   openssl::require(SSL_CTX_use_certificate(context, chain.front().get()) == 1, unusable);
   CertificateInfo own = openssl::certificate_info(*chain.front());
+  loaded.presented.emplace_back(names.certificate, own.validity);
   for (std::size_t i = 1; i < chain.size(); ++i) {
     openssl::require(SSL_CTX_add1_chain_cert(context, chain[i].get()) == 1, unusable);
     if (!options.files.empty()) {  // An intermediate CA may expire before the certificate.
-      own.not_after = std::min(own.not_after, openssl::certificate_info(*chain[i]).not_after);
+      loaded.presented.emplace_back(names.certificate,
+                                    openssl::certificate_info(*chain[i]).validity);
     }
   }
   openssl::require(
@@ -293,16 +295,13 @@ openssl::Owned<SSL_CTX> make_verifying_context(LoadedCertificates& loaded,
 
 void load_client_certificate(LoadedCertificates& loaded, const CertificatesOptions& options) {
   loaded.context->native_client = make_verifying_context(loaded, options);
-  const CertificateInfo client = use_own_certificate(
+  use_own_certificate(
       loaded.context->native_client.get(),
+      loaded,
       {std::nullopt, loaded.files.client_certificate, loaded.files.client_key},
       {.certificate = options.files.client_certificate, .key = options.files.client_key},
       options);
   warn_about_defect(loaded.context->native_client.get(), loaded, options.files.client_certificate);
-  if (loaded.own_certificate && client.not_after < loaded.own_certificate->not_after) {
-    loaded.own_certificate = client;
-    loaded.own_file = options.files.client_certificate;
-  }
 }
 
 // Builds a TLS context from `files`, or throws std::runtime_error. `needs_own` makes tls.crt and
@@ -314,8 +313,7 @@ LoadedCertificates load_certificates(const PemFiles& files,
   if (!files.ca_bundle && options.files.empty()) {
     throw std::runtime_error("the directory has no ca.crt, or does not exist");
   }
-  LoadedCertificates loaded{
-      .files = files, .context = std::make_shared<Context>(), .own_file = names.certificate};
+  LoadedCertificates loaded{.files = files, .context = std::make_shared<Context>()};
   loaded.context->verifier = std::make_shared<Verifier>(options);
   loaded.context->native = make_verifying_context(loaded, options);
   SSL_CTX* context = loaded.context->native.get();
@@ -323,9 +321,9 @@ LoadedCertificates load_certificates(const PemFiles& files,
     return loaded;
   }
   const CertificateInfo& own =
-      loaded.own_certificate.emplace(use_own_certificate(context, files, names, options));
-  if (options.is_server && options.files.empty() && own.not_after <= std::time(nullptr)) {
-    throw std::runtime_error("tls.crt expired on " + format_day(own.not_after));
+      loaded.own_certificate.emplace(use_own_certificate(context, loaded, files, names, options));
+  if (options.is_server && options.files.empty() && own.validity.not_after <= std::time(nullptr)) {
+    throw std::runtime_error("tls.crt expired on " + format_day(own.validity.not_after));
   }
   if (!options.member_id.empty()) {
     verify_member_certificate(context, own.subject, options.member_id);
@@ -415,9 +413,9 @@ struct Certificates::Impl {
     std::string text = count == 1 ? "1 CA is trusted" : fmt::format("{} CAs are trusted", count);
     if (loaded.own_certificate) {
       text += fmt::format(", {} was issued by {} and expires on {}",
-                          loaded.own_file,
+                          names.certificate,
                           loaded.own_certificate->issuer,
-                          format_day(loaded.own_certificate->not_after));
+                          format_day(loaded.own_certificate->validity.not_after));
     }
     return text;
   }
@@ -429,18 +427,32 @@ struct Certificates::Impl {
       return;  // No remote end verifies the certificate, so its expiry breaks nothing.
     }
     const std::time_t now = std::time(nullptr);
-    own_expiry = loaded.own_certificate ? loaded.own_certificate->not_after : 0;
-    ca_expiry = loaded.cas.empty()
-                    ? 0
-                    : std::ranges::max(loaded.cas, {}, &CertificateInfo::not_after).not_after;
-    const std::string ca_warning = loaded.cas.empty() ? "" : expiry_warning(ca_expiry, now);
-    const std::string own_warning =
-        loaded.own_certificate ? expiry_warning(loaded.own_certificate->not_after, now) : "";
+    std::optional<Validity> own;
+    std::string own_file;
+    for (const auto& [file, validity] : loaded.presented) {
+      if (is_more_urgent(validity, own, now)) {
+        own = validity;
+        own_file = file;
+      }
+    }
+    std::optional<Validity> ca;
+    for (const CertificateInfo& trusted : loaded.cas) {
+      if (!ca || trusted.validity.not_after > ca->not_after) {
+        ca = trusted.validity;
+      }
+    }
+    {
+      const std::lock_guard lock(validity_mutex);
+      own_validity = own;
+      ca_validity = ca;
+    }
+    const std::string ca_warning = ca ? expiry_warning(*ca, now) : "";
+    const std::string own_warning = own ? expiry_warning(*own, now) : "";
     std::string warning;
     if (!ca_warning.empty()) {
       warning = names.ca + " " + ca_warning;
     } else if (!own_warning.empty()) {
-      warning = loaded.own_file + " " + own_warning;
+      warning = own_file + " " + own_warning;
     }
     const bool has_changed = logged_expiry != warning;
     logged_expiry = warning;
@@ -460,8 +472,9 @@ struct Certificates::Impl {
 
   const CertificatesOptions options;
   const Files names = file_names(options);
-  std::atomic<std::time_t> own_expiry = 0;
-  std::atomic<std::time_t> ca_expiry = 0;
+  std::mutex validity_mutex;  // Guards the next two. Unlike `mutex`, it is not held during I/O.
+  std::optional<Validity> own_validity;
+  std::optional<Validity> ca_validity;
   std::mutex mutex;
   LoadedCertificates loaded;
   Clock::time_point last_reload = Clock::now();
@@ -523,9 +536,15 @@ std::optional<CertificateInfo> Certificates::own_certificate() {
   return impl_->loaded.own_certificate;
 }
 
-std::time_t Certificates::own_expiry() const { return impl_->own_expiry; }
+std::optional<Validity> Certificates::own_validity() const {
+  const std::lock_guard lock(impl_->validity_mutex);
+  return impl_->own_validity;
+}
 
-std::time_t Certificates::ca_expiry() const { return impl_->ca_expiry; }
+std::optional<Validity> Certificates::ca_validity() const {
+  const std::lock_guard lock(impl_->validity_mutex);
+  return impl_->ca_validity;
+}
 
 void request_reload() noexcept { ++reload_requests; }
 

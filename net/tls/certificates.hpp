@@ -105,12 +105,12 @@ class Certificates {
   // reload the files first, so do not call it on an event loop.
   std::optional<CertificateInfo> own_certificate();
 
-  // Returns when the loaded tls.crt expires, in seconds since 1970, or 0 if there is none or it
-  // was generated. With Files::client_certificate, returns the earlier time. Never blocks.
-  std::time_t own_expiry() const;
-  // Returns when the last of the loaded CAs expires, in seconds since 1970, or 0 if there is none.
-  // Never blocks.
-  std::time_t ca_expiry() const;
+  // Returns the validity of the loaded tls.crt, or nullopt if there is none or it was generated.
+  // With separate files, returns the most urgent one in their chains. Never waits for I/O.
+  std::optional<Validity> own_validity() const;
+  // Returns the validity of the loaded CA that expires last, or nullopt if there is none. Never
+  // waits for I/O.
+  std::optional<Validity> ca_validity() const;
 
  private:
   struct Impl;

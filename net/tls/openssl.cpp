@@ -144,13 +144,15 @@ std::vector<Owned<X509_CRL>> parse_crls(std::string_view bytes, const std::strin
 }
 
 CertificateInfo certificate_info(X509& certificate) {
+  std::tm not_before{};
+  ASN1_TIME_to_tm(X509_get0_notBefore(&certificate), &not_before);
   std::tm not_after{};
   ASN1_TIME_to_tm(X509_get0_notAfter(&certificate), &not_after);
   return {.subject = {.name = common_name(X509_get_subject_name(&certificate)),
                       .kind = subject_kind(certificate),
                       .hosts = subject_alt_names(certificate)},
           .issuer = common_name(X509_get_issuer_name(&certificate)),
-          .not_after = timegm(&not_after)};
+          .validity = {.not_before = timegm(&not_before), .not_after = timegm(&not_after)}};
 }
 
 bool is_ip_address(const std::string& host) {

@@ -42,6 +42,10 @@ constexpr std::size_t openssl_record_bytes = 17 << 10;
 // A parsed certificate is several times as large as its encoding.
 constexpr std::size_t bytes_per_handshake_byte = 4;
 
+// All that a TLS check sends after its empty Certificate message: the records of Finished (with
+// SHA-384) and of close_notify. They cannot be decrypted once the handshake has failed.
+constexpr std::size_t probe_tail_bytes_max = 74 + 24;
+
 // The header of a TLS record (5 bytes) and that of the handshake message in it (4 bytes).
 constexpr std::size_t hello_prefix_bytes = 9;
 
@@ -228,10 +232,11 @@ struct Session::Impl {
 
   HandshakeResult complete_handshake() {
     is_established = true;
+    SSL_set_read_ahead(ssl, 1);  // Not earlier, because probe_bytes_left() counts unread input.
     HandshakeResult result{.status = HandshakeResult::Status::established};
     if (X509* certificate = SSL_get0_peer_certificate(ssl)) {
       const CertificateInfo info = openssl::certificate_info(*certificate);
-      peer_not_after = info.not_after;
+      peer_not_after = info.validity.not_after;
       if (is_peer_role(role) && !files().empty()) {
         if (role == Role::peer_server && certificates->options().checks_peer_address) {
           result.required_source = info.subject.hosts;
@@ -249,7 +254,22 @@ struct Session::Impl {
     return result;
   }
 
+  std::optional<std::size_t> probe_bytes_left() const {
+    if (SSL_client_version(ssl) == SSL3_VERSION) {
+      return 0;  // HAProxy's ssl-hello-chk offers only SSL 3.0, and passes on the alert.
+    }
+    // A client that has negotiated an application protocol intends to use it.
+    const std::size_t unread_bytes = io.in_end - io.in_begin;
+    if (ERR_GET_REASON(ERR_peek_error()) != SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE ||
+        SSL_version(ssl) != TLS1_3_VERSION || !selected_protocol().empty() ||
+        unread_bytes > probe_tail_bytes_max) {
+      return std::nullopt;
+    }
+    return probe_tail_bytes_max - unread_bytes;
+  }
+
   HandshakeResult rejection_result() const {
+    const std::optional<std::size_t> probe_bytes = probe_bytes_left();
     const long verify_result = SSL_get_verify_result(ssl);
     CertificateProblem problem = problem_of_alert(pending_alert());
     if (verify_result == X509_V_ERR_CERT_HAS_EXPIRED) {
@@ -264,7 +284,8 @@ struct Session::Impl {
     return {.status = HandshakeResult::Status::rejected,
             .reason = specific.empty() ? generic : specific,
             .certificate_problem = problem,
-            .rejected_certificate = rejected_certificate};
+            .rejected_certificate = rejected_certificate,
+            .probe_bytes_left = probe_bytes};
   }
 
   void record_failure() {

@@ -57,12 +57,12 @@ class Member(Server):
         self.program = [real_etcd()] if program == ETCD else [*self.wrapper, graftd(), "etcd"]
         return self.start(*extra)
 
-    def delay_fsync(self, milliseconds):
-        """Sets the time that each fsync takes. Call it for the first time before start()."""
+    def delay_fsync(self, milliseconds, thread=""):
+        """Sets the time that each fsync takes, or each of one `thread`. Call it for the first time before start()."""
         path = self.directory + ".delay"
         self.environment.update(slow_disk(self.cluster.directory, path))
         with open(path, "w", encoding="ascii") as file:
-            file.write(str(milliseconds))
+            file.write(f"{milliseconds} {thread}")
 
     def fail_reads(self, text=b""):
         """Makes the reads of `text` from any file fail, or none. Call it for the first time before start()."""

@@ -1,22 +1,28 @@
 // A library for LD_PRELOAD that simulates a slow disk. Each fsync is delayed by the number of
-// milliseconds in the file $SLOW_FSYNC_FILE, which may change during the delay.
+// milliseconds in the file $SLOW_FSYNC_FILE, which may change during the delay. If a word follows
+// the number, the delay applies only to threads whose name contains that word.
 //
 // If $STALLED_READS_FILE is set, nothing is cached, and reads wait while that file exists.
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
 static long delay_ms(void) {
   long ms = 0;
+  char word[64] = "";
   FILE* file = fopen(getenv("SLOW_FSYNC_FILE"), "re");
   if (file != NULL) {
-    ms = fscanf(file, "%ld", &ms) == 1 ? ms : 0;
+    ms = fscanf(file, "%ld %63s", &ms, word) >= 1 ? ms : 0;
     fclose(file);
   }
-  return ms;
+  char thread[16] = "";
+  prctl(PR_GET_NAME, thread);
+  return strstr(thread, word) != NULL ? ms : 0;
 }
 
 static int delayed(long call, int fd) {

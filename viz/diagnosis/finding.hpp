@@ -40,6 +40,7 @@ enum class CauseCode : std::uint8_t {
   slow_link,
   lossy_link,
   failing_link,
+  apply_backlog,
   slow_requests,
   expensive_client,
   stalled_watcher,
@@ -117,7 +118,7 @@ void sort_worst_first(std::vector<Finding>& findings);
 //
 // {"type":"finding","cause":"slow-disk","severity":"warning","members":["node1"],"from":µs|null,
 //  "to":µs|null,"ongoing":false,"since":µs|null,"count":18,"explanation":"...",
-//  "consequence":"...","advice":"...","sample":"...","evidence":"..."}
+//  "consequence":"...","advice":"...","sample":"...","subject":"...","evidence":"..."}
 //
 // `since` is the start of the last episode.
 boost::json::object to_json_object(const Finding& finding);

@@ -82,18 +82,22 @@ void Monitor::add_recorded(std::string_view line) {
   }
 }
 
-// Members of different clusters can have the same name.
+// Members of different clusters can have the same name. A public report names no cluster and no
+// peers, and only stands in for a full report that is no longer current.
 void Monitor::add(MemberReport report, std::int64_t now_us) {
   auto known = std::ranges::find_if(reports_, [&](const MemberReport& other) {
     return other.id == report.id &&
-           (other.cluster == report.cluster || other.address == report.address);
+           (other.is_public || report.is_public || other.cluster == report.cluster ||
+            other.address == report.address);
   });
   if (known == reports_.end()) {
     if (reports_.size() >= members_max) {
       return;
     }
     known = reports_.emplace(known);
-  } else if (known->observed_us <= now_us) {
+  } else if (report.is_public && !known->is_public && is_current(*known, now_us)) {
+    return;
+  } else if (known->observed_us <= now_us && !known->is_public) {
     // Either clock alone can be corrected backward.
     const bool is_new =
         report.time_us > known->time_us ||
@@ -108,7 +112,7 @@ void Monitor::add(MemberReport report, std::int64_t now_us) {
   now_us_ = now_us;
   *known = std::move(report);
   record_sample(*known);
-  if (is_current(*known, now_us_)) {
+  if (is_current(*known, now_us_) && !known->is_public) {
     drop_removed_members();
   }
   merge_matches(tracked_, apply_rules(reports_, now_us_));
@@ -127,13 +131,17 @@ void Monitor::record_sample(const MemberReport& report) {
     }
   }
   std::deque<Sample>& samples = samples_[report.id];
-  samples.push_back({report.observed_us,
-                     report.fsync_p99_us,
-                     report.rtt_us,
-                     report.role == "leader" ? 0 : lag,
-                     report.requests,
-                     report.request_p99_us,
-                     report.db_bytes});
+  if (report.is_public) {
+    samples.push_back({report.observed_us});
+  } else {
+    samples.push_back({report.observed_us,
+                       report.fsync_p99_us,
+                       report.rtt_us,
+                       report.role == "leader" ? 0 : lag,
+                       report.requests,
+                       report.request_p99_us,
+                       report.knows_its_data() ? std::optional(report.db_bytes) : std::nullopt});
+  }
   if (samples.size() > samples_max) {
     samples.pop_front();
   }
@@ -238,7 +246,7 @@ boost::json::object Monitor::members_json(std::optional<std::int64_t> now_us) co
     const MemberReport& report = current[id];  // Empty unless it is current.
     boost::json::object member{{"id", net::string_value(id)},
                                {"role", net::string_value(report.role)},
-                               {"current", !report.id.empty()},
+                               {"current", !report.id.empty() && !report.is_public},
                                {"problem", describe(standing)},
                                {"address", net::string_value(addresses[id])},
                                {"version", net::string_value(report.version)},

@@ -152,6 +152,8 @@ std::string describe_directions(const BrokenLinks& links) {
   return list_text(directions);
 }
 
+constexpr const char* missing_voters_advice =
+    "Start or resume the other voters. If they are running, check the network to them.";
 constexpr const char* partition_consequence =
     "A member that cannot exchange messages with the leader serves neither writes nor linearizable "
     "reads.";
@@ -190,8 +192,6 @@ bool has_injected_partition(const MemberReport& report) {
     return !fault.has_ended && fault.is_partition();
   });
 }
-
-bool is_voter(const MemberReport& report) { return report.role != "learner" && !report.is_outside; }
 
 // Says why the writes of `members` fail, the best connected of which reaches `reached` voters.
 std::string describe_lost_quorum(const NameSet& members, std::size_t reached, std::size_t voters) {
@@ -266,7 +266,8 @@ class RuleEvaluation {
       : reports_(reports), now_us_(now_us) {
     for (const MemberReport& report : reports) {
       if (is_current(report, now_us)) {
-        current_.emplace(report.id, &report);
+        auto& known = report.is_public ? public_ : current_;
+        known.emplace(report.id, &report);
       }
     }
   }
@@ -284,6 +285,8 @@ class RuleEvaluation {
       check_disk_latency(*report);
       check_pause(*report);
       check_clock(*report);
+      check_backlog(*report);
+      check_join(*report);
       check_busy_client(*report);
       check_watcher(*report);
       check_restarts(*report);
@@ -302,6 +305,11 @@ class RuleEvaluation {
     check_dialing();
     check_round_trips();
     check_quorum();
+    check_public_quorum();
+    for (const auto& [id, report] : public_) {
+      check_public_damage(*report);
+      check_backlog(*report);
+    }
     for (const auto& [id, report] : current_) {
       check_lag(*report);
     }
@@ -410,12 +418,19 @@ class RuleEvaluation {
     if (!report.cert_expires_us) {
       return;
     }
-    const bool is_ca = report.ca_expires_us && *report.ca_expires_us <= *report.cert_expires_us;
-    const std::int64_t expires_us = is_ca ? *report.ca_expires_us : *report.cert_expires_us;
-    const std::int64_t left_us = *report.certificate_left_us() - (now_us_ - report.observed_us);
-    if (left_us > threshold::certificate_us) {
+    const std::int64_t time_us = report.cluster_time_us() + (now_us_ - report.observed_us);
+    const auto is_overdue = [time_us](std::int64_t end_us, std::optional<std::int64_t> overdue_us) {
+      return time_us >= overdue_us.value_or(end_us - threshold::certificate_us);
+    };
+    const bool is_own_overdue = is_overdue(*report.cert_expires_us, report.cert_overdue_us);
+    const bool is_ca = report.ca_expires_us &&
+                       is_overdue(*report.ca_expires_us, report.ca_overdue_us) &&
+                       (!is_own_overdue || *report.ca_expires_us <= *report.cert_expires_us);
+    if (!is_own_overdue && !is_ca) {
       return;
     }
+    const std::int64_t expires_us = is_ca ? *report.ca_expires_us : *report.cert_expires_us;
+    const std::int64_t left_us = expires_us - time_us;
     const bool expired = left_us <= 0;
     const std::string date = format_rfc3339(std::max<std::int64_t>(expires_us, 0) / 1'000'000);
     const std::string expiry =
@@ -854,6 +869,12 @@ class RuleEvaluation {
       if (silence.error_code == DialError::refused) {
         advice += " If it exits or cannot start, its log says why.";
       }
+      if (public_.contains(id) && !public_.at(id)->service.is_serving()) {
+        explanation = fmt::format("{} does not respond to its peers, and says: {}.",
+                                  id,
+                                  reason_for(public_.at(id)->service.state()));
+        advice = "Its log shows its progress, or what it waits for.";
+      }
       add({.cause = CauseCode::peer_unreachable,
            .severity = Severity::critical,
            .members = {id},
@@ -879,9 +900,51 @@ class RuleEvaluation {
     return shortest_us;
   }
 
+  void check_backlog(const MemberReport& report) {
+    if (report.service.state() != ServiceState::backlog) {
+      return;
+    }
+    const std::string wait =
+        report.is_public ? "too long" : describe_duration(Duration(report.apply_wait_us));
+    add({.cause = CauseCode::apply_backlog,
+         .severity = Severity::critical,
+         .members = {report.id},
+         .worst_us = report.apply_wait_us,
+         .explanation = fmt::format(
+             "{} has a backlog: committed writes wait {} to be applied.", report.id, wait),
+         .consequence = "Its writes and linearizable reads time out, and its watches are late. A "
+                        "write that has timed out may still be applied.",
+         .advice = "Find the client with expensive writes with `graftd client top`, and check the "
+                   "member's CPU and disk. A restart does not shorten the backlog.",
+         .sample = fmt::format("apply_wait_us={}", report.apply_wait_us)},
+        report.apply_wait_us,
+        report.apply_wait_us);
+  }
+
+  void check_join(const MemberReport& report) {
+    if (!is_join_stuck(report)) {
+      return;
+    }
+    const std::int64_t stalled_us = report.join_stalled_us.value_or(0);
+    add({.cause = CauseCode::replication_lag,
+         .severity = Severity::critical,
+         .members = {report.id},
+         .explanation = fmt::format("{} has come no closer to joining the cluster for {}.",
+                                    report.id,
+                                    describe_duration(Duration(stalled_us))),
+         .consequence = "The member does not vote, so the cluster has fewer voters than intended.",
+         .advice = "Look for `receiving snapshot failed` in its log, and check its disk, CPU and "
+                   "connection to the leader.",
+         .sample = fmt::format("join_stalled_us={}", stalled_us)},
+        stalled_us,
+        stalled_us);
+  }
+
+  // A joining member lags for as long as its transfer takes, so check_join() judges it.
   void check_lag(const MemberReport& leader) {
     for (const health::PeerMetrics& peer : leader.peers) {
-      if (peer.lag_us < threshold::lag_us ||
+      const bool is_joining = current_.contains(peer.id) && current_.at(peer.id)->join_stalled_us;
+      if (peer.lag_us < threshold::lag_us || is_joining ||
           has_finding(peer.id, CauseCode::slow_link, Severity::critical) ||
           has_finding(peer.id, CauseCode::slow_disk, Severity::warning) ||
           has_finding(peer.id, CauseCode::disk_full, Severity::warning)) {
@@ -961,7 +1024,7 @@ class RuleEvaluation {
       if (!report->leader.empty()) {
         return;
       }
-      if (!is_voter(*report) || report->term < 2) {
+      if (!report->is_voter() || report->term < 2) {
         continue;
       }
       NameSet known = {id};
@@ -1002,8 +1065,7 @@ class RuleEvaluation {
         duration_us,
         duration_us);
     if (2 * std::max(members.size(), reached) <= voters) {
-      finding.advice =
-          "Start or resume the other voters. If they are running, check the network to them.";
+      finding.advice = missing_voters_advice;
       if (std::ranges::any_of(members, [this](const std::string& id) {
             return has_injected_partition(*current_.at(id));
           })) {
@@ -1013,6 +1075,45 @@ class RuleEvaluation {
     } else if (has_disruptive_fault()) {
       finding.is_injected = true;
       finding.advice = injected_fault_advice;
+    }
+  }
+
+  // A member that applies no entries does not know a new token, and so withholds its full report.
+  void check_public_damage(const MemberReport& report) {
+    const ServiceState state = report.service.state();
+    if (!report.service.is_withdrawn() && state != ServiceState::blocked) {
+      return;
+    }
+    add({.cause = CauseCode::data_corrupt,
+         .severity = Severity::critical,
+         .members = {report.id},
+         .explanation = fmt::format("{} says: {}.", report.id, reason_for(state)),
+         .consequence =
+             "Its log names the damage, and says whether clients may have seen wrong data.",
+         .advice = state == ServiceState::excluded
+                       ? fmt::format("To end this, {}.", exclusion_advice)
+                       : "If this lasts, check that all voters run, and read that member's log."});
+  }
+
+  // Public reports do not show who votes, or whom a member reaches.
+  void check_public_quorum() {
+    NameSet members;
+    for (const auto& [id, report] : public_) {
+      const ServiceState state = report->service.state();
+      if (state == ServiceState::no_leader || state == ServiceState::awaiting_leader) {
+        members.insert(id);
+      } else if (report->service.is_serving()) {
+        return;  // This member may have a leader.
+      }
+    }
+    if (current_.empty() && !members.empty()) {
+      add({.cause = CauseCode::quorum_lost,
+           .severity = Severity::critical,
+           .members = {members.begin(), members.end()},
+           .explanation =
+               fmt::format("Writes to {} fail for lack of a leader.", list_text(members)),
+           .consequence = "A leader needs a majority of the voters, and so does a login.",
+           .advice = missing_voters_advice});
     }
   }
 
@@ -1255,7 +1356,7 @@ class RuleEvaluation {
   bool check_clusters() {
     MembersByValue clusters;
     for (const MemberReport& report : reports_) {
-      if (is_current(report, now_us_)) {
+      if (is_current(report, now_us_) && !report.is_public) {
         clusters[report.cluster].insert(report.id);
       }
     }
@@ -1389,15 +1490,21 @@ class RuleEvaluation {
     }
     const std::string what =
         report.names.incident.empty() ? "its log has the details" : report.names.incident;
-    const bool is_degraded = report.condition == "degraded";
-    const char* service = "It still votes, but serves no clients";
-    if (report.condition.empty()) {
-      service = "It serves all requests";
+    const bool is_blocked = report.service.state() == ServiceState::blocked;
+    const bool is_degraded = report.service.has(ServiceState::degraded);
+    const char* service = "It serves all requests";
+    Severity severity = Severity::critical;
+    if (report.service.is_withdrawn()) {
+      service = "It still votes, but serves no clients";
+    } else if (is_blocked) {
+      service = "It applies no writes, because the next one needs a damaged value";
     } else if (is_degraded) {
       service = "Requests that need the damaged values fail";
+    } else {
+      severity = Severity::warning;
     }
     Finding finding{.cause = CauseCode::data_corrupt,
-                    .severity = report.condition.empty() ? Severity::warning : Severity::critical,
+                    .severity = severity,
                     .members = {report.id},
                     .explanation = fmt::format("{} needs a repair: {}.", report.id, what),
                     .consequence = fmt::format("{}; {}.", service, report.exposure)};
@@ -1411,9 +1518,12 @@ class RuleEvaluation {
       finding.advice =
           "Check this machine's disk and memory. If they are sound, report a bug with the member's "
           "log.";
+    } else if (is_blocked) {
+      finding.advice =
+          "Start an intact member. If there is none, this member's log says what to do.";
     } else if (is_degraded) {
       finding.advice = fmt::format("To end this, {}.", damaged_values_advice);
-    } else if (report.condition == "excluded") {
+    } else if (report.service.has(ServiceState::excluded)) {
       finding.explanation =
           fmt::format("{} stays out after repeated repairs: {}.", report.id, what);
       finding.advice = fmt::format("To end this, {}.", exclusion_advice);
@@ -1458,7 +1568,7 @@ class RuleEvaluation {
   }
 
   void check_corrupt_alarm(const MemberReport& report) {
-    if (report.has_corrupt_alarm) {
+    if (report.service.has(ServiceState::corrupt_alarm)) {
       add({.cause = CauseCode::data_corrupt,
            .severity = Severity::critical,
            .explanation = "The CORRUPT alarm is active.",
@@ -1546,6 +1656,7 @@ class RuleEvaluation {
   const std::vector<MemberReport>& reports_;
   std::int64_t now_us_;
   std::map<std::string, const MemberReport*> current_;  // By member ID.
+  std::map<std::string, const MemberReport*> public_;   // These are not in current_.
   BrokenLinks lossy_;
   std::vector<RuleMatch> matches_;
 };
@@ -1562,6 +1673,11 @@ std::int64_t report_lifetime_us(bool is_shipped) {
 
 bool is_election_overdue(const MemberReport& report) {
   return report.leaderless_us >= std::max(threshold::election_us, 3 * report.election_timeout_us);
+}
+
+// The limit leaves time to install a large snapshot, which shows no progress.
+bool is_join_stuck(const MemberReport& report) {
+  return report.join_stalled_us >= 2 * threshold::grace_us;
 }
 
 std::vector<RuleMatch> apply_rules(const std::vector<MemberReport>& reports, std::int64_t now_us) {

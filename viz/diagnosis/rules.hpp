@@ -36,6 +36,9 @@ bool is_current(const MemberReport& report, std::int64_t now_us);
 // Returns true if the member has had no leader for longer than an election takes.
 bool is_election_overdue(const MemberReport& report);
 
+// Returns true if the member is joining, and has made no progress for too long.
+bool is_join_stuck(const MemberReport& report);
+
 // Returns how long a report describes the present.
 std::int64_t report_lifetime_us(bool is_shipped);
 

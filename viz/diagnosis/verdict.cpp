@@ -21,10 +21,17 @@ namespace {
 // and reports once per second.
 constexpr std::int64_t last_signs_us = 1'300'000;
 constexpr const char* writes_unavailable = "Writes are unavailable.";
+constexpr const char* writes_unknown = "It is unknown whether writes are available.";
 constexpr const char* writes_rejected = "Writes that add data are rejected.";
 
 bool is_lost(const health::PeerMetrics& peer, const MemberReport& by) {
   return peer.lost || std::min(peer.silent_us, by.running_us) >= threshold::silence_us;
+}
+
+bool holds_up_writes(const MemberReport& leader) {
+  const ServiceState state = leader.service.state();
+  return leader.stalled_us >= threshold::stalled_us || state == ServiceState::blocked ||
+         state == ServiceState::awaiting_voters || state == ServiceState::backlog;
 }
 
 // Returns a sentence such as "a and b are down."
@@ -46,6 +53,14 @@ bool has_finding(const Verdict& verdict,
   });
 }
 
+Standing worst_standing(const Verdict& verdict) {
+  Standing worst = Standing::serving;
+  for (const auto& [id, standing] : verdict.members) {
+    worst = std::min(worst, standing);
+  }
+  return worst;
+}
+
 const Finding* find_lost_quorum(const Verdict& verdict) {
   const auto found = std::ranges::find(verdict.findings, CauseCode::quorum_lost, &Finding::cause);
   return found == verdict.findings.end() ? nullptr : &*found;
@@ -56,7 +71,7 @@ class Testimony {
  public:
   Testimony(const std::vector<MemberReport>& reports, std::int64_t now_us) {
     for (const MemberReport& report : reports) {
-      if (is_current(report, now_us)) {
+      if (is_current(report, now_us) && !report.is_public) {
         current_.emplace(report.id, &report);
       }
     }
@@ -69,7 +84,7 @@ class Testimony {
     }
     std::erase_if(current_, [this](const auto& entry) { return down_.contains(entry.first); });
     const auto rank = [](const MemberReport* report) {
-      return std::tuple(!report->is_outside,
+      return std::tuple(report->is_voter() || report->role == "learner",
                         !report->leader.empty(),
                         report->term,
                         report->leader == report->id,
@@ -101,10 +116,11 @@ class Testimony {
     if (!voting.empty() && 2 * not_ruled_out <= voting.size()) {
       verdict.writes = Writes::unavailable;
     } else if (witness_->leader == witness_->id && 2 * in_contact > voting.size()) {
-      const bool rejects =
-          !witness_->alarm.empty() || witness_->has_corrupt_alarm || witness_->disk_full;
+      const bool rejects = !witness_->alarm.empty() ||
+                           witness_->service.has(ServiceState::corrupt_alarm) ||
+                           witness_->disk_full;
       verdict.leader = witness_->id;
-      if (witness_->stalled_us >= threshold::stalled_us) {
+      if (holds_up_writes(*witness_)) {
         verdict.writes = Writes::unavailable;
       } else if (rejects) {
         verdict.writes = Writes::rejected;
@@ -116,20 +132,20 @@ class Testimony {
       verdict.members[peer.id] = Standing::unstarted;
     }
     for (const health::PeerMetrics& peer : witness_->peers) {
-      verdict.members[peer.id] = standing_of(peer.id, !verdict.leader.empty());
+      verdict.members[peer.id] = assess_member(peer.id, !verdict.leader.empty());
     }
     for (const auto& [id, report] : current_) {
       const bool is_delayed = id != verdict.leader &&
                               has_finding(verdict, id, CauseCode::slow_link, Severity::critical) &&
                               !has_sound_link(id, verdict.leader);
       verdict.members[id] =
-          is_delayed ? Standing::delayed : standing_of(id, !verdict.leader.empty());
+          is_delayed ? Standing::delayed : assess_member(id, !verdict.leader.empty());
     }
   }
 
   NameSet voters() const {
     NameSet names;
-    if (witness_->role != "learner" && !witness_->is_outside) {
+    if (witness_->is_voter()) {
       names.insert(witness_->id);
     }
     for (const health::PeerMetrics& peer : witness_->peers) {
@@ -187,7 +203,7 @@ class Testimony {
                                             std::tie(witness_->term, witness_->observed_us));
   }
 
-  Standing standing_of(const std::string& id, bool witness_leads) const {
+  Standing assess_member(const std::string& id, bool witness_leads) const {
     const health::PeerMetrics* link = witness_->find_peer(id);
     const bool is_out_of_contact = link != nullptr && is_lost(*link, *witness_);
     const MemberReport* report = find(id);
@@ -199,12 +215,20 @@ class Testimony {
       }
       return is_out_of_contact || down_.contains(id) ? Standing::unreachable : Standing::unreported;
     }
-    // The leader and a member that has just started need a moment to learn of each other.
-    if (witness_leads && report->is_recovering && report->running_us < last_signs_us) {
-      return Standing::recovering;
+    const Standing own = standing_of(report->service);
+    if (own <= Standing::outside) {
+      return own;
     }
-    if (report->is_outside || (witness_leads && link == nullptr && report != witness_)) {
+    // The leader and a member that has just started need a moment to learn of each other.
+    if (witness_leads && (own == Standing::recovering || own == Standing::joining) &&
+        report->running_us < last_signs_us) {
+      return own;
+    }
+    if (witness_leads && link == nullptr && report != witness_) {
       return Standing::outside;
+    }
+    if (is_join_stuck(*report)) {
+      return Standing::stuck;
     }
     if (is_out_of_contact &&
         (report->disk_full || report->fsync_pending_us >= health::slow_fsync_us)) {
@@ -216,10 +240,7 @@ class Testimony {
     if (report->leader.empty()) {
       return Standing::leaderless;
     }
-    if (report->stalled_us >= threshold::stalled_us) {
-      return Standing::stalled;
-    }
-    return report->is_recovering ? Standing::recovering : Standing::serving;
+    return report->stalled_us >= threshold::stalled_us ? std::min(own, Standing::stalled) : own;
   }
 
   std::map<std::string, const MemberReport*> current_;  // By ID, without the members that are down.
@@ -302,10 +323,8 @@ void add_injected_fault(const Verdict& verdict, Sentences& sentences) {
   if (fault == verdict.findings.end()) {
     return;
   }
-  const bool is_headline = fault == verdict.findings.begin() &&
-                           std::ranges::all_of(verdict.members, [](const auto& entry) {
-                             return entry.second == Standing::serving;
-                           });
+  const bool is_headline =
+      fault == verdict.findings.begin() && worst_standing(verdict) >= Standing::joining;
   const Finding* lost_quorum = find_lost_quorum(verdict);
   if (lost_quorum != nullptr ? lost_quorum->is_injected
                              : is_headline || fault->severity == Severity::critical) {
@@ -318,10 +337,13 @@ Sentences explain_leadership(const Verdict& verdict, const Testimony& testimony)
   if (verdict.writes == Writes::rejected) {
     sentences.emplace_back(writes_rejected);
   }
+  const std::string problem = describe_worst(verdict.findings);
+  if (sentences.empty() && !problem.empty() && worst_standing(verdict) >= Standing::joining) {
+    sentences.push_back(problem);
+  }
   add_standings(verdict, sentences);
   if (sentences.empty()) {
-    const std::string problem = describe_worst(verdict.findings);
-    sentences.push_back(problem.empty() ? "All is well." : problem);
+    sentences.emplace_back("All is well.");
   }
   sentences.insert(sentences.begin() + 1, verdict.leader + " is the leader.");
   add_injected_fault(verdict, sentences);
@@ -365,16 +387,52 @@ Sentences explain_verdict(const Verdict& verdict, const Testimony& testimony) {
   }
   add_standings(verdict, sentences);
   const MemberReport& witness = testimony.witness();
+  if (witness.service.state() == ServiceState::awaiting_voters) {
+    sentences.push_back(witness.id + " waits for added voters.");
+  }
   if (verdict.writes == Writes::unknown) {
     if (!witness.leader.empty()) {
       sentences.push_back(witness.leader == witness.id
                               ? witness.id + " leads without a quorum."
                               : fmt::format("{} follows {}.", witness.id, witness.leader));
     }
-    sentences.emplace_back("It is unknown whether writes are available.");
+    sentences.emplace_back(writes_unknown);
   }
   add_injected_fault(verdict, sentences);
   return sentences;
+}
+
+// Returns the standings of the members that have a current public report.
+std::map<std::string, Standing> public_standings(const std::vector<MemberReport>& reports,
+                                                 std::int64_t now_us) {
+  std::map<std::string, Standing> standings;
+  for (const MemberReport& report : reports) {
+    if (report.is_public && is_current(report, now_us)) {
+      standings[report.id] = standing_of(report.service);
+    }
+  }
+  return standings;
+}
+
+// Like explain_verdict(), if all reports are public.
+Sentences explain_public_verdict(const Verdict& verdict) {
+  Sentences sentences;
+  add_standings(verdict, sentences);
+  const Finding* lost_quorum = find_lost_quorum(verdict);
+  sentences.emplace_back(lost_quorum != nullptr ? "No reachable member can write."
+                                                : writes_unknown);
+  sentences.emplace_back("Only the members' public health is known.");
+  return sentences;
+}
+
+void set_text(Verdict& verdict, Sentences sentences) {
+  for (std::string& sentence : sentences) {
+    if (verdict.headline.size() < 2) {
+      verdict.headline.push_back(std::move(sentence));
+    } else {
+      verdict.details += (verdict.details.empty() ? "" : " ") + sentence;
+    }
+  }
 }
 
 }  // namespace
@@ -386,6 +444,13 @@ Verdict judge(const std::vector<MemberReport>& reports, std::int64_t now_us) {
   }
   sort_worst_first(verdict.findings);
   const Testimony testimony(reports, now_us);
+  const std::map<std::string, Standing> reported = public_standings(reports, now_us);
+  if (testimony.empty() && !reported.empty()) {
+    verdict.members = reported;
+    verdict.level = find_lost_quorum(verdict) != nullptr ? Level::bad : Level::warn;
+    set_text(verdict, explain_public_verdict(verdict));
+    return verdict;
+  }
   if (testimony.empty()) {
     verdict.headline = {"The state of the cluster is unknown.",
                         "No member is reachable from here."};
@@ -403,22 +468,19 @@ Verdict judge(const std::vector<MemberReport>& reports, std::int64_t now_us) {
     return verdict;
   }
   testimony.assess(verdict);
-  for (std::string& sentence : explain_verdict(verdict, testimony)) {
-    if (verdict.headline.size() < 2) {
-      verdict.headline.push_back(std::move(sentence));
-    } else {
-      verdict.details += (verdict.details.empty() ? "" : " ") + sentence;
+  // A member without an open store looks dead to its peers.
+  for (const auto& [id, standing] : reported) {
+    if (verdict.members.contains(id) && standing <= Standing::starting) {
+      verdict.members[id] = standing;
     }
   }
-  Standing worst = Standing::serving;
-  for (const auto& [id, standing] : verdict.members) {
-    worst = std::min(worst, standing);
-  }
+  set_text(verdict, explain_verdict(verdict, testimony));
+  const Standing worst = worst_standing(verdict);
   if (verdict.writes == Writes::available) {
-    const bool is_well = worst == Standing::serving && describe_worst(verdict.findings).empty();
+    const bool is_well = worst >= Standing::joining && describe_worst(verdict.findings).empty();
     verdict.level = is_well ? Level::ok : Level::warn;
     const bool is_recovery_overdue = std::ranges::any_of(reports, [&](const MemberReport& report) {
-      return is_current(report, now_us) && report.is_recovering &&
+      return is_current(report, now_us) && standing_of(report.service) == Standing::recovering &&
              report.running_us >= threshold::grace_us;
     });
     verdict.needs_action =
@@ -429,6 +491,31 @@ Verdict judge(const std::vector<MemberReport>& reports, std::int64_t now_us) {
     verdict.level = Level::bad;
   }
   return verdict;
+}
+
+Standing standing_of(Service service) {
+  // In the order of ServiceState. Findings describe the other states.
+  constexpr auto standings = std::to_array<std::pair<ServiceState, Standing>>({
+      {ServiceState::excluded, Standing::excluded},
+      {ServiceState::reloading, Standing::reloading},
+      {ServiceState::repairing, Standing::repairing},
+      {ServiceState::verifying, Standing::verifying},
+      {ServiceState::starting, Standing::starting},
+      {ServiceState::blocked, Standing::blocked},
+      {ServiceState::awaiting_leader, Standing::leaderless},
+      {ServiceState::joining, Standing::joining},
+      {ServiceState::recovering, Standing::recovering},
+      {ServiceState::outside, Standing::outside},
+      {ServiceState::no_leader, Standing::leaderless},
+      {ServiceState::electing, Standing::leaderless},
+      {ServiceState::backlog, Standing::backlog},
+  });
+  for (const auto& [state, standing] : standings) {
+    if (service.has(state)) {
+      return standing;
+    }
+  }
+  return Standing::serving;
 }
 
 std::string_view name_of(Writes writes) {
@@ -443,14 +530,24 @@ std::string_view name_of(Level level) {
 std::string_view describe(Standing standing) {
   constexpr std::array labels = {"down",
                                  "unreachable",
+                                 "excluded",
+                                 "reloading",
+                                 "repairing",
+                                 "verifying",
+                                 "starting",
+                                 "blocked",
                                  "not in the cluster",
                                  "delayed",
                                  "no leader",
+                                 "applying a backlog",
+                                 "stuck joining",
                                  "not applying writes",
                                  "not reachable from here",
                                  "never started",
                                  "catching up",
+                                 "joining",
                                  ""};
+  static_assert(labels.size() == static_cast<std::size_t>(Standing::serving) + 1);
   return labels.at(static_cast<std::size_t>(standing));
 }
 

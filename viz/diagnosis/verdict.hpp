@@ -24,7 +24,7 @@ using health::MemberReport;
 enum class Writes : std::uint8_t {
   available,    // The leader of the highest term reports a quorum, and commits.
   rejected,     // It does, but an alarm or its full disk rejects writes that add data.
-  unavailable,  // Too many voters have no leader, or the leader does not commit.
+  unavailable,  // Too many voters have no leader, or the leader completes no write in time.
   unknown,      // The reports show none of this.
 };
 
@@ -32,13 +32,22 @@ enum class Writes : std::uint8_t {
 enum class Standing : std::uint8_t {
   down,         // Its host refuses connections, and no member has received anything from it since.
   unreachable,  // The other members have lost contact with it.
-  outside,      // It runs, but is not in the configuration.
-  delayed,      // It runs, but its messages take longer than the election timeout.
+  excluded,     // This and the next five are the member's ServiceState.
+  reloading,
+  repairing,
+  verifying,
+  starting,
+  blocked,
+  outside,  // It runs, but is not in the configuration.
+  delayed,  // It runs, but its messages take longer than the election timeout.
   leaderless,
+  backlog,
+  stuck,       // It is joining, and makes no progress.
   stalled,     // It has a leader, but applies no entries.
   unreported,  // The observer has no current report, and no member has lost contact with it.
   unstarted,
   recovering,
+  joining,  // This is routine.
   serving,
 };
 
@@ -60,6 +69,9 @@ struct Verdict {
 
 // Returns the verdict at the observer's time `now_us`; see apply_rules() for `reports`.
 Verdict judge(const std::vector<MemberReport>& reports, std::int64_t now_us);
+
+// Returns the standing of a member by its own word.
+Standing standing_of(Service service);
 
 // Return the name of the enumerator.
 std::string_view name_of(Writes writes);

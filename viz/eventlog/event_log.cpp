@@ -55,6 +55,10 @@ void EventLog::add_reports(const std::vector<ingest::StoredEvent>& events, std::
   }
 }
 
+void EventLog::add_probe(health::MemberReport report, std::int64_t now_us) {
+  monitor_.add(std::move(report), now_us);
+}
+
 void EventLog::track_gaps(const ingest::StoredEvent& event) {
   for (ingest::StoredEvent& gap : gap_detector_.detect(event)) {
     append(std::move(gap));

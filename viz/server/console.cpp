@@ -2,6 +2,7 @@
 
 #include "net/encoding/base64.hpp"
 #include "net/encoding/json_text.hpp"
+#include "viz/diagnosis/rules.hpp"
 #include "viz/json_value.hpp"
 #include "viz/revert/revert.hpp"
 #include "viz/values/value.hpp"
@@ -9,12 +10,13 @@
 #include <boost/json.hpp>
 
 #include <algorithm>
+#include <set>
 
 namespace graftd::viz::server {
 namespace {
 
-boost::json::object parse_body(const http::Request& request) {
-  const std::optional<boost::json::value> body = parse_json(request.body, {});
+boost::json::object parse_body(std::string_view text) {
+  const std::optional<boost::json::value> body = parse_json(text, {});
   return body && body->is_object() ? body->get_object() : boost::json::object();
 }
 
@@ -67,11 +69,43 @@ revert::Plan make_plan(etcdclient::Client& client,
   return planner.finish(revert::ask(client));
 }
 
+// The reports count as observed at time 0.
+std::vector<health::MemberReport> reports_in(std::string_view statuses) {
+  const boost::json::object body = parse_body(statuses);
+  std::vector<health::MemberReport> reports;
+  if (const boost::json::object* members = find_object(body, "members")) {
+    for (const auto& member : *members) {
+      const boost::json::object* status = member.value().if_object();
+      if (auto report = status != nullptr ? health::report_in_status(*status) : std::nullopt) {
+        reports.push_back(*std::move(report));
+      }
+    }
+  }
+  return reports;
+}
+
 }  // namespace
+
+http::Response list_named_findings(std::string_view statuses) {
+  std::vector<health::MemberReport> reports = reports_in(statuses);
+  const std::vector<diagnosis::RuleMatch> matches = diagnosis::apply_rules(reports, 0);
+  std::ranges::for_each(reports, &health::MemberReport::withhold_names);
+  std::set<std::string> without_names;
+  for (const diagnosis::RuleMatch& match : diagnosis::apply_rules(reports, 0)) {
+    without_names.insert(match.finding.explanation);
+  }
+  boost::json::array findings;
+  for (const diagnosis::RuleMatch& match : matches) {
+    if (!without_names.contains(match.finding.explanation)) {
+      findings.push_back(to_json_object(match.finding));
+    }
+  }
+  return http::json_response(200, net::to_json_text({{"findings", std::move(findings)}}));
+}
 
 http::Response describe_value(const http::Request& request) {
   constexpr std::size_t lines_max = 2000;
-  const boost::json::object body = parse_body(request);
+  const boost::json::object body = parse_body(request.body);
   const std::string before = get_bytes(body, "before");
   values::Description description = values::describe(
       get_bytes(body, "key"),
@@ -89,7 +123,7 @@ http::Response describe_value(const http::Request& request) {
 }
 
 http::Response revert_keys(const http::Request& request, etcdclient::Options cluster) {
-  const boost::json::object body = parse_body(request);
+  const boost::json::object body = parse_body(request.body);
   etcdclient::Client client(std::move(cluster));
   Revision present{get_uint(body, "present_revision").value_or(0)};
   const bool is_preview = present == Revision{};

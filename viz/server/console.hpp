@@ -3,6 +3,8 @@
 #include "net/etcdclient/client.hpp"
 #include "net/http/message.hpp"
 
+#include <string_view>
+
 // The requests of the web UI that vizor answers itself, with the code that `graftd client` uses.
 // They arrive through POST /api/store (store_proxy.hpp). Bytes in a request body are in base64.
 // These functions block.
@@ -12,6 +14,11 @@ namespace graftd::viz::server {
 // Answers POST /vizor/describe, {"key","value","before"}, with the fields of a
 // values::Description. "before" is optional. "omitted_lines" counts those beyond the first 2,000.
 http::Response describe_value(const http::Request& request);
+
+// Answers GET /vizor/findings with {"findings":[...]}: the current findings that contain names
+// which only administrators see. `statuses` is {"members":{"NAME":STATUS}}, as the viewer may read
+// them.
+http::Response list_named_findings(std::string_view statuses);
 
 // Answers POST /vizor/revert, {"operand","exact","namespace","deleted","leased","destructive",
 // "revision"}, with a preview. If the request also has the "present_revision" of a preview, it

@@ -229,7 +229,10 @@ sources::Env Server::Impl::source_env() {
 }
 
 void Server::Impl::start_pulling() {
-  auto collector = std::make_unique<sources::PullCollector>(loop, cluster, source_env());
+  const auto on_probe = [this](health::MemberReport report) {
+    event_log.add_probe(std::move(report), clock.now_us());
+  };
+  auto collector = std::make_unique<sources::PullCollector>(loop, cluster, source_env(), on_probe);
   pull_collector = collector.get();
   sources.push_back(std::move(collector));
 }
@@ -365,6 +368,7 @@ void Server::Impl::accept_client(std::unique_ptr<http::WebSocket> socket) {
       .lessons = lesson_cluster != nullptr,
       .demo = options.is_demo,
       .archive = !options.archive.empty(),
+      .attached = pull_collector != nullptr,
       .recorded = is_replay,
       .logout = authenticator.has_value()};
   ui_clients.emplace(

@@ -40,6 +40,7 @@ constexpr std::array store_routes = {
     StoreRoute{"POST", "/v1/txn", true},
     StoreRoute{"DELETE", "/v1/leases/*", true},
     StoreRoute{"POST", "/v1/leader/transfer", true},
+    StoreRoute{"GET", "/vizor/findings"},
     StoreRoute{"POST", "/vizor/describe"},
     StoreRoute{"POST", "/vizor/revert", true},
     StoreRoute{"GET", "/vizor/archive"},
@@ -119,6 +120,11 @@ http::Response StoreProxy::forward(StoreRequest request, bool uses_own_credentia
   if (request.request.path == "/v1/top") {
     return forward_to_all(addresses, request.request, caller);
   }
+  if (request.request.path == "/vizor/findings") {
+    const http::Response statuses =
+        forward_to_all(addresses, {.method = "GET", .target = "/v1/status"}, caller);
+    return statuses.status == 200 ? list_named_findings(statuses.body) : statuses;
+  }
   std::size_t chosen = preferred_ % addresses.size();
   bool has_quorum = false;
   bool has_response = false;
@@ -126,10 +132,7 @@ http::Response StoreProxy::forward(StoreRequest request, bool uses_own_credentia
   for (std::size_t i = 0, first = chosen; i < addresses.size() && !has_quorum; ++i) {
     const std::size_t index = (first + i) % addresses.size();
     const MemberResult probe =
-        cluster_.call(addresses[index],
-                      {.method = "GET", .target = "/readyz/linearizable_read"},
-                      {.is_vizor = caller.is_vizor},
-                      quorum_probe_timeout);
+        cluster_.probe(addresses[index], "/readyz/linearizable_read", caller, quorum_probe_timeout);
     has_quorum = probe && probe->status < 500;
     if (probe || (probe.error().is_permanent && !has_response)) {
       chosen = index;

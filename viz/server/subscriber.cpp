@@ -138,6 +138,7 @@ std::string Subscriber::welcome_message(const StartPosition& start) const {
   out += features_.lessons ? ",\"lessons\":true" : "";
   out += features_.demo ? ",\"demo\":true" : "";
   out += features_.archive ? ",\"archive\":true" : "";
+  out += features_.attached ? ",\"attached\":true" : "";
   out += features_.logout ? ",\"logout\":true" : "";
   out += features_.recorded ? ",\"recorded\":true" : "";
   out += ",\"keyframe\":" + start.keyframe;

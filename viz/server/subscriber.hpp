@@ -19,6 +19,7 @@ struct UiFeatures {
   bool lessons = false;   // The Raft lessons are available.
   bool demo = false;      // The nodes belong to `graftd demo`, and can be restarted.
   bool archive = false;   // The store is an archive, and there is no cluster.
+  bool attached = false;  // vizor has the addresses of a cluster, and pulls its events.
   bool recorded = false;  // The events are a finished recording, not a live cluster.
   bool logout = false;    // Authentication is enabled, so the UI offers to log out.
 };

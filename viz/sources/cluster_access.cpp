@@ -1,10 +1,12 @@
 #include "viz/sources/cluster_access.hpp"
 
+#include "core/service_state.hpp"
 #include "net/clients/client_name.hpp"
 #include "net/http/served_by_header.hpp"
 #include "viz/json_value.hpp"
 
 #include <boost/json/serialize.hpp>
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <chrono>
@@ -127,8 +129,7 @@ bool ClusterAccess::is_member_at(const HostPort& address,
                                  std::string_view name,
                                  std::string_view cluster_id,
                                  Discovery& discovery) {
-  const Result version =
-      send(address, {.method = "GET", .target = "/version"}, true, member_list_timeout);
+  const Result version = probe(address, "/version", {.is_vizor = true}, member_list_timeout);
   if (!version || *version->header(http::served_by_header) != name) {
     return false;
   }
@@ -167,10 +168,12 @@ ClusterAccess::Result ClusterAccess::call(const HostPort& address,
     }
   }
   const json::object credentials{{"user", options_.user}, {"password", options_.password}};
-  Result login = send(address,
-                      {.method = "POST", .target = "/v1/login", .body = serialize(credentials)},
-                      true,
-                      timeout);
+  // The member must give up first, so that it can say why.
+  const auto login_timeout = std::chrono::ceil<std::chrono::milliseconds>(
+      std::min(timeout * 9 / 10, default_request_timeout));
+  const std::string target = fmt::format("/v1/login?timeout={}ms", login_timeout.count());
+  Result login = send(
+      address, {.method = "POST", .target = target, .body = serialize(credentials)}, true, timeout);
   // Status 409 means that authentication is disabled.
   if (!login || (login->status != 200 && login->status != 201 && login->status != 409)) {
     return login;
@@ -180,6 +183,15 @@ ClusterAccess::Result ClusterAccess::call(const HostPort& address,
   own_token_ = token;
   lock.unlock();
   return send_with(*token);
+}
+
+ClusterAccess::Result ClusterAccess::probe(const HostPort& address,
+                                           std::string target,
+                                           const Caller& caller,
+                                           Duration timeout) {
+  http::Request request{.method = "GET", .target = std::move(target)};
+  request.headers.emplace_back("user-agent", net::console_user_agent);
+  return send(address, request, caller.is_vizor, timeout);
 }
 
 ClusterAccess::Result ClusterAccess::send(const HostPort& address,

@@ -70,6 +70,9 @@ class ClusterAccess {
               const Caller& caller,
               Duration timeout);
 
+  // Gets a `target` that needs no token. Unlike call(), it never logs in, so it needs no quorum.
+  Result probe(const HostPort& address, std::string target, const Caller& caller, Duration timeout);
+
   // Returns the members and the credentials of `caller`, for calls to the etcd API.
   etcdclient::Options etcd_options(const Caller& caller) const;
 

@@ -17,6 +17,7 @@ constexpr Duration pull_interval = std::chrono::milliseconds(250);
 // The responses that arrive within this time are delivered together.
 constexpr Duration pull_tick_interval = std::chrono::milliseconds(50);
 constexpr Duration pull_timeout = std::chrono::seconds(3);
+constexpr Duration probe_interval = std::chrono::milliseconds(500);
 constexpr Duration discovery_interval = std::chrono::seconds(3);
 // A member that pushes retries within this time. Its complete events must not be overtaken.
 constexpr Duration push_wait = std::chrono::milliseconds(2500);
@@ -24,10 +25,21 @@ constexpr Duration push_wait = std::chrono::milliseconds(2500);
 constexpr Duration denied_pull_pause = std::chrono::seconds(5);
 constexpr std::size_t undelivered_bytes_max = 4 << 20;
 
+bool is_denial(const ClusterAccess::Result& result) {
+  return result ? result->status / 100 == 4 : result.error().is_permanent;
+}
+
 }  // namespace
 
-PullCollector::PullCollector(boost::asio::io_context& loop, ClusterAccess& cluster, Env env)
-    : loop_(loop), cluster_(cluster), env_(std::move(env)), timer_(loop) {
+PullCollector::PullCollector(boost::asio::io_context& loop,
+                             ClusterAccess& cluster,
+                             Env env,
+                             ProbeCallback on_probe)
+    : loop_(loop),
+      cluster_(cluster),
+      env_(std::move(env)),
+      on_probe_(std::move(on_probe)),
+      timer_(loop) {
   tick();
 }
 
@@ -37,7 +49,10 @@ std::string PullCollector::failure() const {
     if (endpoint.last.error.empty()) {
       return "";
     }
-    text = endpoint.last.error;
+    // A member's own error says more than a failure to reach another member.
+    if (text.empty() || endpoint.last.has_response) {
+      text = endpoint.last.error;
+    }
   }
   return text;
 }
@@ -45,9 +60,10 @@ std::string PullCollector::failure() const {
 void PullCollector::tick() {
   const std::vector<HostPort> addresses = cluster_.addresses();
   std::erase_if(endpoints_, [&](const auto& entry) {
-    return !entry.second.is_busy && std::ranges::none_of(addresses, [&](const HostPort& address) {
-      return to_string(address) == entry.first;
-    });
+    return !entry.second.is_busy && !entry.second.is_probing &&
+           std::ranges::none_of(addresses, [&](const HostPort& address) {
+             return to_string(address) == entry.first;
+           });
   });
   if (Clock::now() >= next_discovery_) {
     start_discovery();
@@ -59,6 +75,9 @@ void PullCollector::tick() {
     if (!endpoint.is_busy && Clock::now() >= endpoint.next_pull &&
         (!endpoint.has_tried || lines_.size() < undelivered_bytes_max)) {
       start_pull(address, endpoint);
+    }
+    if (!endpoint.is_probing && Clock::now() >= endpoint.next_probe) {
+      start_probe(address, endpoint);
     }
   }
   if (!lines_.empty() && !is_delivering_ && (has_delivered_ || has_all_backlogs)) {
@@ -109,14 +128,14 @@ void PullCollector::start_pull(const HostPort& address, Endpoint& endpoint) {
                       {.method = "GET", .target = fmt::format("/v1/events?after={}", after)},
                       {.is_vizor = true},
                       pull_timeout);
-    Pull pull{.member = member, .after = after};
+    Pull pull{.member = member, .after = after, .has_response = result.has_value()};
     if (const std::string* position = result ? result->header("x-graftd-position") : nullptr) {
       pull.member = *result->header(http::served_by_header);
       pull.position = std::strtoull(position->c_str(), nullptr, 10);
       pull.lines = std::move(result->body);
     } else {
       pull.error = error_text(result);
-      pull.is_denied = result ? result->status / 100 == 4 : result.error().is_permanent;
+      pull.is_denied = is_denial(result);
     }
     boost::asio::post(loop_, [this, address, alive, pull = std::move(pull)]() mutable {
       if (!alive.expired()) {
@@ -131,6 +150,9 @@ void PullCollector::on_pull(const std::string& address, Pull pull) {
   const Clock::time_point now = Clock::now();
   // All members are asked at the same moments. One without news looks again at this interval.
   endpoint.next_pull = now - now.time_since_epoch() % pull_interval + pull_interval;
+  if (!pull.lines.empty()) {
+    endpoint.next_probe = now + probe_after;
+  }
   if (!pull.error.empty()) {
     endpoint.next_pull += pull.is_denied ? denied_pull_pause : Duration{};
     if (endpoint.last.error.empty() || pull.is_denied != endpoint.last.is_denied) {
@@ -151,6 +173,33 @@ void PullCollector::on_pull(const std::string& address, Pull pull) {
   endpoint.is_busy = false;
   endpoint.has_tried = true;
   endpoint.last = std::move(pull);
+}
+
+void PullCollector::start_probe(const HostPort& address, Endpoint& endpoint) {
+  endpoint.is_probing = endpoint.prober.submit([this, address, alive = std::weak_ptr(alive_)] {
+    ClusterAccess::Result result =
+        cluster_.probe(address, health::public_health_target, {.is_vizor = true}, pull_timeout);
+    boost::asio::post(loop_, [this, address, alive, result = std::move(result)] {
+      if (!alive.expired()) {
+        finish_probe(to_string(address), result);
+      }
+    });
+  });
+}
+
+void PullCollector::finish_probe(const std::string& address, const ClusterAccess::Result& result) {
+  Endpoint& endpoint = endpoints_.at(address);
+  endpoint.is_probing = false;
+  const Duration pause = is_denial(result) ? denied_pull_pause : probe_interval;
+  endpoint.next_probe = std::max(endpoint.next_probe, Clock::now() + pause);
+  if (!result) {
+    return;
+  }
+  const std::string& name = *result->header(http::served_by_header);
+  if (auto report = health::report_in_health(result->body, name, env_.now_us())) {
+    report->address = address;
+    on_probe_(*std::move(report));
+  }
 }
 
 }  // namespace graftd::viz::sources

@@ -21,6 +21,12 @@ Text render_tenure(const KnownLeader& known_leader, bool live, std::int64_t at_u
       {strong(describe_duration(Duration(length_us))), term_span(known_leader.term)});
 }
 
+// Returns true if the role that the member's events last showed may be outdated.
+bool sends_no_events(diagnosis::Standing standing) {
+  using enum diagnosis::Standing;
+  return standing == unreported || standing == starting || standing == reloading;
+}
+
 Health render_verdict(const diagnosis::Verdict& verdict,
                       const Cluster& cluster,
                       std::int64_t at_us) {
@@ -44,7 +50,7 @@ Health render_verdict(const diagnosis::Verdict& verdict,
     if (state.role == MemberState::Role::absent || is_unavailable(state)) {
       continue;
     }
-    if (found == verdict.members.end() || found->second == diagnosis::Standing::unreported) {
+    if (found == verdict.members.end() || sends_no_events(found->second)) {
       state.role = MemberState::Role::unknown;
     } else if (found->second <= diagnosis::Standing::unreachable) {
       state.role = MemberState::Role::unreachable;

@@ -83,6 +83,8 @@ const EMPTY_SUMMARY = { at: 0, level: "", title: [["Nothing has happened here ye
   likely: false,
   facts: ["vizor shows what happens in a Raft cluster: which node is leader, since when, and " +
     "why. Two ways to start:"], members: [], states: [] };
+const UNREPORTED_SUMMARY = { ...EMPTY_SUMMARY, title: [["The state of the cluster is unknown."]],
+  facts: ["No member has reported yet."] };
 const LOG_LINES_SUMMARY = { ...EMPTY_SUMMARY, title: [["vizor has received only log lines."]],
   facts: ["The Events view lists them. Health and incidents require graftd nodes."] };
 
@@ -167,16 +169,18 @@ function draw() {
   if (level !== "expert") showCurrentView(storeView || "story");
   storeConsole.show(storeView || "", timeline);
   let headline = summary;
-  if (isEmpty) headline = EMPTY_SUMMARY;
+  if (isEmpty) headline = timeline.isAttached ? UNREPORTED_SUMMARY : EMPTY_SUMMARY;
   else if (onlyLogLines) headline = LOG_LINES_SUMMARY;
   healthView.draw(headline, PLACEHOLDERS[phase.name] ?? "Waiting for vizor");
   healthView.drawIncident(timeline);
   statusBar.draw(timeline, showsArchive ? archiveHealth.verdict : null);
   if (level !== "story") return;
   healthView.faults.draw(timeline.live && !summary?.at ? store.latest?.faults : []);
-  if (isEmpty && !emptyState.isConnected) byId("story").append(emptyState);
-  emptyState.hidden = !isEmpty;
-  columns.hidden = summary === null;
+  const showsExample = isEmpty && !timeline.isAttached;
+  if (showsExample && !emptyState.isConnected) byId("story").append(emptyState);
+  emptyState.hidden = !showsExample;
+  // Without events, vizor cannot say that there were no incidents.
+  columns.hidden = summary === null || summary.members.length === 0;
   findingsView.draw(timeline);
   membersView.draw(timeline);
   leadersView.draw(timeline);

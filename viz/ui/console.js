@@ -74,8 +74,7 @@ async function read() {
   const number = reads;
   [pollAt, session.isStale] = [Infinity, false];
   const error = build && await fill(/** @type {HTMLElement} */ (content.firstChild), build);
-  // A denied read is not repeated, because each attempt enters the member's audit log.
-  const isDenied = error instanceof ApiError && /forbidden|unauth|certificate/.test(error.code);
+  const isDenied = error instanceof ApiError && error.isDenial;
   if (number === reads && !isDenied) {
     pollAt = Date.now() + Math.max(pollMs, POLL_BACKOFF * (Date.now() - started));
   }

@@ -62,13 +62,13 @@ formation::View LocalMember::view() const {
 }
 
 void LocalMember::on_tick(const kv::StatusResponse& status) {
-  if (status.caught_up && !status.is_rolled_back && replica_.configuration_is_committed() &&
+  if (status.is_caught_up() && !status.is_rolled_back && replica_.configuration_is_committed() &&
       !has_removed_damaged_log_) {
     remove_damaged_log();
   }
   survey();
   // The configuration has other addresses if the node runs on an old copy of its data directory.
-  if (status.caught_up && !shutdown_.in_progress() &&
+  if (status.is_caught_up() && !shutdown_.in_progress() &&
       announced_at_ != replica_.configuration_index()) {
     announce_address();
   }
@@ -193,7 +193,6 @@ void LocalMember::publish(etcd::LocalMemberState& state) const {
   const Member* self = known_members_.find(identity_.node);
   if (self != nullptr && self->storage_id == identity_.storage_id) {
     state.member_id = member_id_of(identity_.node, *self);
-    state.is_learner = self->is_permanent_learner();
   } else if (state.member_id == 0) {
     state.member_id = member_id_of(identity_.node, {});
   }

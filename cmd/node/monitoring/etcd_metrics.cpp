@@ -74,7 +74,7 @@ void add_etcd_storage(metrics::TextWriter& out, const MetricsInput& input) {
               "Versions of keys that compaction has freed.",
               input.freed_versions);
   const Revisions revisions =
-      status.is_recovering ? Revisions{.current = Revision{}} : status.revisions;
+      status.is_recovering() ? Revisions{.current = Revision{}} : status.revisions;
   out.gauge("etcd_debugging_mvcc_current_revision",
             "Latest revision of the store.",
             revisions.current.value);

@@ -132,7 +132,6 @@ void add_quota(const HealthReporter::Inputs& inputs, health::MemberReport& repor
     report.history_bytes = quota.is_strict ? to_metric(quota.history_bytes) : 0;
   }
   report.quota_member = inputs.status.quota_member.text;
-  report.has_corrupt_alarm = quota.alarms.has(kv::AlarmType::corrupt);
   report.alarm.clear();
   if (quota.alarms.has(kv::AlarmType::no_space)) {
     if (quota.is_strict) {
@@ -190,7 +189,6 @@ void add_integrity(const IntegrityStatus& status, WallInstant now, health::Membe
     return time == WallInstant{} ? std::nullopt
                                  : std::optional(std::max(now - time, Duration{}).count());
   };
-  report.condition = status.condition == Condition::intact ? "" : graftd::name_of(status.condition);
   report.agreed_age_us = age_of(status.agreed_at);
   report.scrubbed_age_us = age_of(status.scrubbed_at);
   report.incident_age_us = age_of(status.incident.found_at);
@@ -229,6 +227,8 @@ void HealthReporter::on_message(const raft::Message& message) {
   } else if (const auto* vote = std::get_if<raft::VoteRequest>(&message.body);
              vote != nullptr && vote->transfer) {
     transfer_term_ = message.term;
+  } else if (const auto* snapshot = std::get_if<raft::InstallSnapshotRequest>(&message.body)) {
+    received_chunks_ = snapshot->chunk + 1;
   }
 }
 
@@ -263,8 +263,8 @@ void HealthReporter::update_state(const Inputs& inputs, health::MemberReport& re
   report.role = status.is_member && !status.is_voter ? "learner" : graftd::name_of(status.role);
   report.term = to_metric(status.term.value);
   report.leader = status.leader.value_or(NodeId{}).text;
-  report.is_outside = !status.is_member;
-  report.is_recovering = status.is_recovering;
+  report.service = status.service;
+  report.apply_wait_us = status.apply_wait.count();
   report.is_rolled_back = status.is_rolled_back;
   report.time_us = inputs.now.wall.time_since_epoch().count();
   report.uptime_us = (now - started_at_).count();
@@ -277,7 +277,7 @@ void HealthReporter::update_state(const Inputs& inputs, health::MemberReport& re
   }
   const bool has_applied = applied_index_ != status.applied_index;
   applied_index_ = status.applied_index;
-  if (!status.leader || status.integrity.condition > Condition::degraded ||
+  if (!status.leader || status.service.is_withdrawn() ||
       (status.last_index <= status.applied_index && status.delayed_writes == 0)) {
     stalled_since_.reset();
   } else if (has_applied || !stalled_since_) {
@@ -291,11 +291,33 @@ void HealthReporter::update_state(const Inputs& inputs, health::MemberReport& re
     leaderless_since_ = std::max(leaderless_since_.value_or(now), running_since_);
     report.leaderless_us = (now - *leaderless_since_).count();
   }
+  add_join_progress(inputs, report);
   add_faults(inputs, report);
   add_integrity(status.integrity, inputs.now.wall, report);
   add_quota(inputs, report);
   add_unstarted(inputs, report);
   add_peers(inputs, report);
+}
+
+void HealthReporter::add_join_progress(const Inputs& inputs, health::MemberReport& report) {
+  const kv::StatusResponse& status = inputs.status;
+  const Instant now = inputs.now.mono;
+  if (!status.service.has(ServiceState::joining)) {
+    join_.reset();
+    report.join_stalled_us.reset();
+    return;
+  }
+  if (!join_ || received_chunks_ > join_->chunks) {
+    join_ = JoinProgress{.at = now, .chunks = received_chunks_};
+  }
+  if (status.recent_leader_commit > status.applied_index) {
+    const std::uint64_t missing = status.recent_leader_commit.value - status.applied_index.value;
+    if (!join_->missing_entries || missing < *join_->missing_entries) {
+      join_->missing_entries = missing;
+      join_->at = now;
+    }
+  }
+  report.join_stalled_us = (now - join_->at).count();
 }
 
 void HealthReporter::add_faults(const Inputs& inputs, health::MemberReport& report) {
@@ -369,11 +391,12 @@ void HealthReporter::add_trends(const Inputs& inputs, health::MemberReport& repo
   constexpr std::size_t samples_max = 61;
   constexpr std::size_t fill_step = 5;  // The rate must hold in each of three such steps.
   const kv::StatusResponse& status = inputs.status;
-  samples_.push_front(
-      {inputs.now.mono,
-       inputs.starved_time,
-       inputs.disk_free_bytes,
-       status.caught_up && !status.is_recovering ? std::optional(status.leases) : std::nullopt});
+  samples_.push_front({inputs.now.mono,
+                       inputs.starved_time,
+                       inputs.disk_free_bytes,
+                       status.is_caught_up() && !status.is_recovering()
+                           ? std::optional(status.leases)
+                           : std::nullopt});
   for (const auto& [peer, link] : inputs.links) {
     samples_.front().losses[peer] = link.losses;
     samples_.front().round_trips[peer] = link.rtt;

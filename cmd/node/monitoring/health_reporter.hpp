@@ -60,7 +60,8 @@ class HealthReporter {
   // reporting a write that the pause interrupted, so that the pause does not count as disk latency.
   void on_pause(Duration length, Instant now);
 
-  // Inspects a received message for a leadership transfer, which does not count as an election.
+  // Inspects a received message for a leadership transfer, which does not count as an election,
+  // and for the progress of a snapshot transfer.
   void on_message(const raft::Message& message);
 
   // Returns the report without the version, the settings, the restarts and the certificate dates.
@@ -86,6 +87,13 @@ class HealthReporter {
     std::map<NodeId, Duration> round_trips{};
   };
 
+  // The furthest that a joining member has come. Repeating a failed transfer is no progress.
+  struct JoinProgress {
+    Instant at{};
+    std::uint64_t chunks = 0;
+    std::optional<std::uint64_t> missing_entries{};
+  };
+
   // Returns the sample of `age` reports ago, or the oldest one.
   const Sample& sample(std::size_t age) const {
     return samples_[std::min(age, samples_.size() - 1)];
@@ -94,6 +102,7 @@ class HealthReporter {
   void add_trends(const Inputs& inputs, health::MemberReport& report);
   void add_limits(const Inputs& inputs, health::MemberReport& report);
   void add_unstarted(const Inputs& inputs, health::MemberReport& report);
+  void add_join_progress(const Inputs& inputs, health::MemberReport& report);
   void add_faults(const Inputs& inputs, health::MemberReport& report);
   void add_latencies(const Inputs& inputs, health::MemberReport& report);
   void add_peers(const Inputs& inputs, health::MemberReport& report);
@@ -117,6 +126,8 @@ class HealthReporter {
   std::optional<Instant> leaderless_since_;
   // The faults of the latest report, each with the time at which it was last active.
   std::vector<std::pair<health::InjectedFault, Instant>> faults_;
+  std::optional<JoinProgress> join_;
+  std::uint64_t received_chunks_ = 0;  // Of the latest snapshot transfer.
   Index applied_index_;
   std::optional<Instant> stalled_since_;
   std::map<std::uint64_t, Instant> unstarted_since_;

@@ -19,6 +19,11 @@ void add_identity(metrics::TextWriter& out, const kv::StatusResponse& status) {
   out.sample({{"node", status.id.text}, {"cluster", status.cluster.text}}, std::uint64_t{1});
 }
 
+void add_service(metrics::TextWriter& out, Service service) {
+  out.gauge("graftd_service_state", "1 for what this member can do now, which should be serving.");
+  out.sample({{"state", graftd::name_of(service.state())}}, std::uint64_t{1});
+}
+
 void add_raft(metrics::TextWriter& out, const kv::StatusResponse& status) {
   out.gauge("graftd_role", "1 for this node's current Raft role, 0 for the others.");
   for (const RaftRole role :
@@ -61,7 +66,10 @@ void add_raft(metrics::TextWriter& out, const kv::StatusResponse& status) {
             status.snapshot_index.value);
   out.gauge("graftd_caught_up",
             "1 if all entries known to be committed have been applied, otherwise 0.",
-            bool_to_sample(status.caught_up));
+            bool_to_sample(status.is_caught_up()));
+  out.gauge("graftd_apply_wait_seconds",
+            "How long committed entries currently wait to be applied.",
+            static_cast<std::uint64_t>(status.apply_wait / std::chrono::seconds(1)));
   out.gauge("graftd_keys", "Number of keys in the store.", status.keys);
 }
 
@@ -294,8 +302,15 @@ void add_heap(metrics::TextWriter& out) {
 
 }  // namespace
 
+http::Response render_service_metric(Service service) {
+  metrics::TextWriter text;
+  add_service(text, service);
+  return std::move(text).to_response();
+}
+
 void add_metrics(metrics::TextWriter& out, const MetricsInput& input) {
   add_identity(out, input.status);
+  add_service(out, input.status.service);
   add_raft(out, input.status);
   add_members(out, input);
   add_peer_traffic(out, input);

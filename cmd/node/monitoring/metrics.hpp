@@ -58,4 +58,7 @@ void add_metrics(metrics::TextWriter& out, const MetricsInput& input);
 // Writes the etcd_* and grpc_server_* families, which alerts and dashboards for etcd use.
 void add_etcd_metrics(metrics::TextWriter& out, const MetricsInput& input);
 
+// Returns a response to GET /metrics that has only graftd_service_state.
+http::Response render_service_metric(Service service);
+
 }  // namespace graftd::node

@@ -169,14 +169,6 @@ void validate_port_files(const tls::Files& port,
   }
 }
 
-// Lowers `earliest_us` to `expiry`, which is in seconds and is ignored if it is 0.
-void keep_earliest_expiry(std::optional<std::int64_t>& earliest_us, std::time_t expiry) {
-  const std::int64_t expiry_us = expiry * 1'000'000;
-  if (expiry != 0) {
-    earliest_us = std::min(earliest_us.value_or(expiry_us), expiry_us);
-  }
-}
-
 }  // namespace
 
 void parse_tls_flags(const TlsFlags& flags, Options& options) {
@@ -249,12 +241,25 @@ void load_certificates(Options& options) {
 }
 
 void report_certificate_expiry(const Options& options, health::MemberReport& report) {
+  const auto by_urgency = [now = std::time(nullptr)](const auto& a, const auto& b) {
+    return tls::is_more_urgent(a, b, now);
+  };
+  std::optional<tls::Validity> own;
+  std::optional<tls::Validity> ca;
   for (const tls::Certificates* port :
        {options.certificates.get(), options.peer_certificates.get()}) {
     if (port != nullptr) {
-      keep_earliest_expiry(report.cert_expires_us, port->own_expiry());
-      keep_earliest_expiry(report.ca_expires_us, port->ca_expiry());
+      own = std::min(own, port->own_validity(), by_urgency);
+      ca = std::min(ca, port->ca_validity(), by_urgency);
     }
+  }
+  if (own) {
+    report.cert_expires_us = own->not_after * 1'000'000;
+    report.cert_overdue_us = own->overdue_at() * 1'000'000;
+  }
+  if (ca) {
+    report.ca_expires_us = ca->not_after * 1'000'000;
+    report.ca_overdue_us = ca->overdue_at() * 1'000'000;
   }
 }
 

@@ -48,7 +48,7 @@ void validate_tls_files(const Options& options);
 // of this process's own HTTP requests. Throws std::runtime_error if a file cannot be used.
 void load_certificates(Options& options);
 
-// Adds to `report` when the first certificate and the first CA of the two ports expire. Never
+// Adds to `report` when the most urgent certificate and CA of the two ports expire. Never
 // blocks.
 void report_certificate_expiry(const Options& options, health::MemberReport& report);
 

@@ -514,9 +514,10 @@ Findings check_clock() {
 
 namespace {
 
-Finding check_expiry(const std::string& path, std::time_t expiry) {
+Finding check_expiry(const std::string& path, const tls::Validity& validity) {
+  const std::time_t expiry = validity.not_after;
   const std::time_t now = std::time(nullptr);
-  const std::string warning = tls::expiry_warning(expiry, now);
+  const std::string warning = tls::expiry_warning(validity, now);
   if (warning.empty()) {
     return {Severity::ok, fmt::format("{} is valid until {}", path, tls::format_day(expiry))};
   }
@@ -535,9 +536,10 @@ Findings check_separate_tls_files(const Options& options) {
           .files = *port, .is_server = true, .protocol = options.tls_protocol});
       const std::string second =
           port->client_certificate.empty() ? "" : " or " + port->client_certificate;
-      findings.push_back(check_expiry(port->certificate + second, loaded->own_expiry()));
+      findings.push_back(check_expiry(port->certificate + second,
+                                      loaded->own_validity().value_or(tls::Validity{})));
       if (!port->ca.empty()) {
-        findings.push_back(check_expiry(port->ca, loaded->ca_expiry()));
+        findings.push_back(check_expiry(port->ca, loaded->ca_validity().value_or(tls::Validity{})));
       }
       if (port == &options.client_tls) {
         cli::set_process_credentials({loaded});
@@ -566,13 +568,13 @@ Findings check_certificates(const Options& options) {
   }
   const tls::CertificateInfo certificate =
       cli::process_credentials().certificates->own_certificate().value_or(tls::CertificateInfo{});
-  const std::string warning = tls::expiry_warning(certificate.not_after, std::time(nullptr));
+  const std::string warning = tls::expiry_warning(certificate.validity, std::time(nullptr));
   Findings findings = {
       warning.empty()
           ? Finding{Severity::ok,
                     fmt::format("tls.crt is valid for {} until {}",
                                 certificate.subject.name,
-                                tls::format_day(certificate.not_after))}
+                                tls::format_day(certificate.validity.not_after))}
           : Finding{Severity::warning,
                     fmt::format("tls.crt {}; renew it with `graftd cert renew`", warning)}};
   const files::path key = files::path(options.certs_directory) / "tls.key";

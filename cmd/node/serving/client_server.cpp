@@ -1,6 +1,7 @@
 #include "cmd/node/serving/client_server.hpp"
 
 #include "cmd/cli/logging/log.hpp"
+#include "cmd/node/monitoring/metrics.hpp"
 #include "cmd/node/monitoring/request_log.hpp"
 #include "core/duration.hpp"
 #include "core/ensure.hpp"
@@ -36,7 +37,9 @@ namespace asio = boost::asio;
 
 namespace {
 
-void log_selected_port(const char* listener, const net::ListenAddress& listen, std::uint16_t port) {
+void log_selected_port(const char* listener, const net::ListeningSocket& socket) {
+  const net::ListenAddress& listen = socket.address();
+  const std::uint16_t port = net::bound_port(socket.descriptor());
   if (port != listen.address.port) {
     logging::log_info(
         "selected a free port",
@@ -290,7 +293,6 @@ HttpRouter::HttpRouter(const Options& options,
       etcd_(std::make_shared<etcd::ServiceContext>(
           authorizer_,
           etcd::Options{.member = callbacks_.member,
-                        .leader_contact = callbacks_.leader_contact,
                         .election_timeout = options.replica.election_timeout,
                         .request_bytes_max = options.replica.request_bytes_max,
                         .nested_ops_max = options.replica.nested_ops_max,
@@ -313,6 +315,11 @@ void HttpRouter::authenticate(const http::Request& request, const http::Admissio
   }
   if (etcd::is_gateway_path(request.path)) {
     return etcd::authenticate_gateway_request(etcd_, request, admission);
+  }
+  // A member that reloads its store cannot check credentials, and has only this public metric.
+  if (const Service service = callbacks_.member->service;
+      service.is_withdrawn() && service.has(ServiceState::starting) && request.path == "/metrics") {
+    return admission.reject(render_service_metric(service));
   }
   const auth::RequiredPermission required = permission_for(request, authorizer_.service());
   const AuthContextPtr auth_context = make_auth_context(request, required);
@@ -425,8 +432,7 @@ void HttpRouter::handle_api_request(const AuthContextPtr& auth_context,
   node_info_.uptime = now - started_at_;
   node_info_.time = wall_now();
   if (call.route.kind == rest::RouteKind::probe) {
-    return prober_.handle(
-        call, now - callbacks_.last_tick(), callbacks_.member->sees_duplicate, respond);
+    return prober_.handle(call, now - callbacks_.last_tick(), callbacks_.member->service, respond);
   }
   if (call.route.kind == rest::RouteKind::metrics || call.route.kind == rest::RouteKind::openapi) {
     return queue_rendering(auth_context->requester(), {std::move(call.route), std::move(respond)});
@@ -551,8 +557,21 @@ struct ClientServer::WorkerContext {
   std::optional<HttpRouter> router;
 };
 
-ClientServer::ClientServer(asio::io_context& loop, const Options& options, HttpCallbacks callbacks)
-    : callbacks_(std::move(callbacks)),
+ClientPorts::ClientPorts(const Options& options) {
+  for (const net::ListenAddress& address : options.http_listen) {
+    log_selected_port("client", client.emplace_back(address));
+  }
+  for (const net::ListenAddress& address : options.metrics_listen) {
+    log_selected_port("metrics", metrics.emplace_back(address));
+  }
+}
+
+ClientServer::ClientServer(asio::io_context& loop,
+                           const Options& options,
+                           ClientPorts& ports,
+                           HttpCallbacks callbacks)
+    : ports_(ports),
+      callbacks_(std::move(callbacks)),
       auth_service_(access_policy_of(options), callbacks_.audit),
       budget_(make_client_budget(options, auth_service_)),
       requests_(loop),
@@ -588,8 +607,8 @@ ClientServer::ClientServer(asio::io_context& loop, const Options& options, HttpC
   });
   server_pool_.on_http2(
       [this](asio::io_context& worker_loop) { return make_grpc_handler(worker_loop); });
-  for (const net::ListenAddress& address : options.http_listen) {
-    log_selected_port("client", address, server_pool_.listen(address));
+  for (const net::ListeningSocket& socket : ports_.client) {
+    server_pool_.share_listener(socket);
   }
   if (!options.metrics_listen.empty()) {
     listen_for_monitoring(loop, options);
@@ -608,8 +627,8 @@ void ClientServer::listen_for_monitoring(asio::io_context& loop, const Options& 
       [&router = router_of(loop)](http::Request&& request, http::Responder&& respond) {
         router.handle_monitoring(std::move(request), std::move(respond));
       });
-  for (const net::ListenAddress& address : options.metrics_listen) {
-    log_selected_port("metrics", address, monitoring_server_->listen(address));
+  for (const net::ListeningSocket& socket : ports_.metrics) {
+    monitoring_server_->share_listener(socket);
   }
 }
 
@@ -643,9 +662,14 @@ std::vector<grpc::MethodStats> ClientServer::call_stats() const {
   return sums;
 }
 
-void ClientServer::end_leader_bound_streams() {
+void ClientServer::publish(Service service) {
+  const Service previous = callbacks_.member->service.exchange(service);
   for (const auto& worker : workers_) {
-    worker->responses.post([etcd = worker->router->etcd()] { etcd->end_leader_bound_streams(); });
+    worker->responses.post(
+        [etcd = worker->router->etcd(), service] { etcd->on_service_change(service); });
+  }
+  if (service.connections() != previous.connections()) {
+    server_pool_.set_grpc_policy(service.connections());
   }
 }
 
@@ -656,6 +680,23 @@ void ClientServer::on_tick(Instant now, bool is_disturbed) {
       etcd->watch_feed()->report_watches(budget->activity());
     });
   }
+}
+
+void ClientServer::release_ports() {
+  ports_.client.clear();
+  ports_.metrics.clear();
+}
+
+// The metrics listener stops last, so that its probes are answered while the calls finish.
+void ClientServer::stop(Duration grace, std::function<void()> done) {
+  constexpr Duration probe_grace = std::chrono::milliseconds(500);
+  server_pool_.stop(grace, [this, probe_grace, done = std::move(done)] {
+    if (monitoring_server_) {
+      monitoring_server_->stop(probe_grace, done);
+    } else {
+      done();
+    }
+  });
 }
 
 ClientServer::~ClientServer() { auth_service_.hash_queue().stop(); }

@@ -14,9 +14,11 @@
 #include "net/rest/routes.hpp"
 #include "net/service/request_scheduler.hpp"
 #include "net/sinks/recent_events.hpp"
+#include "net/sockets/listener.hpp"
 
 #include <cstdint>
 #include <functional>
+#include <list>
 #include <map>
 #include <memory>
 #include <memory_resource>
@@ -90,11 +92,7 @@ struct HttpCallbacks {
   std::function<void(http::Responder)> metrics;
   // Writes a record to the audit log. Must be thread-safe.
   std::function<void(const auth::AuditRecord&)> audit{};
-  // Returns whether the node is in contact with a leader. Must be thread-safe.
-  std::function<replica::LeaderContact()> leader_contact = [] {
-    return replica::LeaderContact::present;
-  };
-  // The node's numeric ID, role and stage, for the etcd API.
+  // The node's numeric ID and its Service.
   std::shared_ptr<etcd::LocalMemberState> member = std::make_shared<etcd::LocalMemberState>();
   // Returns the approximate size of the response to a request, without executing it.
   std::function<std::uint64_t(const kv::Request&)> estimate_response_bytes{};
@@ -198,14 +196,27 @@ class HttpRouter {
   bool is_rendering_ = false;
 };
 
+// The sockets on which a node listens for clients. They stay open while the node restarts within
+// its process, so that a probe waits for a moment instead of being refused.
+struct ClientPorts {
+  // Throws std::runtime_error if a port cannot be opened.
+  explicit ClientPorts(const Options& options);
+
+  std::list<net::ListeningSocket> client;
+  std::list<net::ListeningSocket> metrics;
+};
+
 // The node's client port, which serves HTTP and gRPC. Requests are parsed and responses are written
 // on the -http-threads worker threads, or on the event loop if there are none. The replica is
 // always called on the event loop. Call the methods of this class on the loop's thread.
 class ClientServer {
  public:
-  // Opens the client and metrics addresses, but serves no requests until start(). `callbacks` must
-  // deliver their responses on `loop`. Throws std::runtime_error if the port cannot be opened.
-  ClientServer(boost::asio::io_context& loop, const Options& options, HttpCallbacks callbacks);
+  // Serves no requests until start(). `callbacks` must deliver their responses on `loop`, and
+  // `ports` must outlive this object.
+  ClientServer(boost::asio::io_context& loop,
+               const Options& options,
+               ClientPorts& ports,
+               HttpCallbacks callbacks);
   // Stops the auth service's hashing thread before the server is destroyed.
   ~ClientServer();
   ClientServer(const ClientServer&) = delete;
@@ -226,9 +237,11 @@ class ClientServer {
   // Updates activity(). Call it once a second; see net::Activity::on_tick().
   void on_tick(Instant now, bool is_disturbed);
 
-  // Ends the etcd streams that were opened with etcd's require-leader option (WithRequireLeader).
-  // Call it when the node has lost contact with the leader.
-  void end_leader_bound_streams();
+  // Makes `service` known to all threads, and applies it to their connections and waiting calls.
+  void publish(Service service);
+
+  // Makes stop() close the ports, because the node will not run again.
+  void release_ports();
 
   // Returns the connection and request statistics of all threads combined.
   http::ServerStats stats() const { return server_pool_.stats(); }
@@ -238,10 +251,7 @@ class ClientServer {
 
   // Stops accepting connections and lets the requests in progress finish for at most `grace`. Then
   // closes the remaining connections and calls `done` on the loop.
-  void stop(Duration grace, std::function<void()> done) {
-    callbacks_.member->is_stopping = true;
-    server_pool_.stop(grace, std::move(done));
-  }
+  void stop(Duration grace, std::function<void()> done);
 
  private:
   struct WorkerContext;
@@ -255,6 +265,7 @@ class ClientServer {
   HttpRouter& router_of(const boost::asio::io_context& worker_loop);
   HttpCallbacks make_worker_callbacks(net::Mailbox* responses);
 
+  ClientPorts& ports_;
   HttpCallbacks callbacks_;
   auth::AuthService auth_service_;
   const std::shared_ptr<net::ClientBudget> budget_;

@@ -13,8 +13,12 @@ namespace {
 // The limit for the calls in progress. With the other waits, it stays within the 10 s of `docker
 // stop`.
 constexpr Duration grace_period = std::chrono::seconds(5);
-// The limit for each of: calls after a failure, a log write in progress, and the last events.
+// The limit for each of: calls after a failure, a log write in progress, and
+// the last events.
 constexpr Duration drain_timeout = std::chrono::seconds(1);
+
+// The limit for the calls before a restart. New probes wait meanwhile, and may time out after 1 s.
+constexpr Duration restart_grace = std::chrono::milliseconds(400);
 
 }  // namespace
 
@@ -46,6 +50,7 @@ void Shutdown::stop(int exit_code) {
   state_ = State::exiting;
   exit_code_ = exit_code;
   components_.systemd.notify_stopping();
+  components_.client_server.release_ports();
   if (is_draining) {
     return;
   }
@@ -64,7 +69,12 @@ void Shutdown::stop_for_restart(const char* reason) {
 }
 
 void Shutdown::drain(const char* reason) {
-  components_.client_server.stop(exit_code_ == 0 ? grace_period : drain_timeout, [this, reason] {
+  components_.replica_loop.step(replica::Stopping{});
+  Duration grace = restart_grace;
+  if (state_ == State::exiting) {
+    grace = exit_code_ == 0 ? grace_period : drain_timeout;
+  }
+  components_.client_server.stop(grace, [this, reason] {
     components_.replica_loop.step(replica::ExternalEvent{event::NodeStop{.reason = reason}});
     // The events of a batch are emitted only after its log write, which may hang.
     write_timer_.expires_after(components_.replica_loop.is_writing() ? drain_timeout : Duration(0));

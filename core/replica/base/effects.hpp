@@ -80,6 +80,15 @@ struct DiskSpaceChange {
   std::uint64_t free_bytes = 0;  // For reporting only.
 };
 
+// The input that reports that the process has begun to stop. It affects only Replica::service().
+struct Stopping {};
+
+// The input that reports whether two processes run as one of the other members. It affects only
+// Replica::service().
+struct DuplicatePeer {
+  bool is_seen = false;
+};
+
 // The input that ends a batch, after all inputs that were ready have been processed. The leader
 // then sends the batch's proposals and read confirmations to its peers together.
 struct BatchEnd {};
@@ -102,6 +111,8 @@ using Input = std::variant<Tick,
                            DamageFound,
                            ScrubFinished,
                            DiskSpaceChange,
+                           Stopping,
+                           DuplicatePeer,
                            raft::PeerLinkChange,
                            raft::MessageArriving,
                            raft::PeerHandshake,
@@ -129,13 +140,6 @@ struct ClientResponse {
   StageTimes stages{};       // The time between the steps that accepted and answered the request.
   bool loads_values = true;  // The Loop loads the values in `body` before it delivers the response.
   bool is_write = false;
-};
-
-// Whether a member is in contact with a leader. Clients can ask to be rejected if it is not.
-enum class LeaderContact : std::uint8_t {
-  present,  // This member is the leader or has recently received a message from it.
-  absent,   // There is no live leader at the moment, as during an ordinary election.
-  lost,     // There has been no live leader for three election timeouts.
 };
 
 // The output of the replica for one batch of inputs: Raft's effects, plus client responses and a

@@ -28,11 +28,8 @@ kv::Error future_revision_error(Revision requested, const Revisions& revisions) 
               std::to_string(revisions.current.value) + ")"};
 }
 
-kv::Error out_of_service_error(Condition condition) {
-  return {kv::ErrorCode::unavailable,
-          "this member serves no data, because its state was damaged or differed from the majority "
-          "(it is " +
-              std::string(name_of(condition)) + "); use another member"};
+kv::Error unavailable_error(ServiceState state) {
+  return {kv::ErrorCode::unavailable, std::string(reason_for(state))};
 }
 
 std::string quota_advice(const kv::QuotaStatus& quota) {
@@ -102,14 +99,6 @@ kv::Error stale_auth_error() {
   return {
       kv::ErrorCode::auth_changed,
       "users or roles changed while the request was in progress; it had no effect, so try again"};
-}
-
-kv::Error recovering_error(bool has_leader) {
-  return {kv::ErrorCode::unavailable,
-          std::string("this member is recovering: it serves no data after a start until a leader "
-                      "has brought it up to date; ") +
-              (has_leader ? "it is catching up or waiting for other voters, so try again later"
-                          : "it has no leader, so check that a majority of the voters is running")};
 }
 
 kv::Error leader_lost_error() {

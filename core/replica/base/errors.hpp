@@ -24,13 +24,10 @@ std::string quota_advice(const kv::QuotaStatus& quota);
 // Returns the error for a request that was authorized against outdated users or roles.
 kv::Error stale_auth_error();
 
-// Returns the error for a request that has waited in vain for its member to recover.
-kv::Error recovering_error(bool has_leader);
-
 // Returns the error that ends a watch because its member has lost the leader.
 kv::Error leader_lost_error();
 
-// Returns the error of a member that serves no clients because its state cannot be trusted.
-kv::Error out_of_service_error(Condition condition);
+// Returns the error for a request that a member does not serve because of `state`.
+kv::Error unavailable_error(ServiceState state);
 
 }  // namespace graftd::replica

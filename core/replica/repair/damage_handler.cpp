@@ -1,7 +1,6 @@
 #include "core/replica/repair/damage_handler.hpp"
 
 #include "core/kv/read_view.hpp"
-#include "core/replica/base/errors.hpp"
 
 #include <algorithm>
 
@@ -192,9 +191,6 @@ kv::SharedValueLoad DamageHandler::inputs_to_verify(const kv::Txn& txn) const {
 }
 
 kv::Error DamageHandler::error_for(std::span<const kv::Value> values) const {
-  if (!integrity_.may_serve()) {
-    return out_of_service_error(integrity_.condition());
-  }
   if (!fetcher_.has_missing_values()) {
     return {kv::ErrorCode::unavailable,
             "this member could not read a value from its disk; try again"};

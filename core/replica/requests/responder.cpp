@@ -54,8 +54,7 @@ kv::Response result_too_large(const kv::Request& request) {
   return kv::Error{kv::ErrorCode::bad_request, "the result is too large; read it in pages"};
 }
 
-kv::Response refusal(const PendingRequest& request, Condition condition) {
-  const kv::Error error = out_of_service_error(condition);
+kv::Response refusal(const PendingRequest& request, const kv::Error& error) {
   if (!is_read_only(request.request) && !std::holds_alternative<phase::Queued>(request.phase) &&
       !std::holds_alternative<phase::Delayed>(request.phase)) {
     return kv::UnknownOutcome{"the request may have been applied, but " + error.message};
@@ -84,15 +83,23 @@ void Responder::begin_step(const Effects& out) {
   }
 }
 
-void Responder::refuse(StepContext& ctx, PendingId pending_id, Condition condition) {
-  respond(ctx, pending_id, refusal(pending_.at(pending_id), condition));
+void Responder::refuse(StepContext& ctx, PendingId pending_id, ServiceState state) {
+  complete(ctx, pending_id, refusal(pending_.at(pending_id), unavailable_error(state)));
 }
 
+// The request that finds damaged memory ends before the member has decided what to do about it.
 void Responder::respond(StepContext& ctx, PendingId pending_id, kv::Response response) {
   if (!state_.store().memory_damage().empty() &&
       traits_of(pending_.at(pending_id).request).subject != Subject::cluster) {
-    response = refusal(pending_.at(pending_id), Condition::reloading);
+    response = refusal(
+        pending_.at(pending_id),
+        {kv::ErrorCode::unavailable,
+         "this member serves no data: it has just found damage in its memory; use another member"});
   }
+  complete(ctx, pending_id, std::move(response));
+}
+
+void Responder::complete(StepContext& ctx, PendingId pending_id, kv::Response&& response) {
   if (auto* txn = std::get_if<kv::TxnResponse>(&response);
       txn != nullptr && !txn->deferred_reads.empty() && !pending_.at(pending_id).origin) {
     return defer(pending_id, std::move(*txn));

@@ -51,11 +51,12 @@ class Responder {
   // Returns the pinned revisions. respond() pins the revision of a paged result that is cut short.
   RevisionPins& pins() { return pins_; }
 
-  // Completes a request that this member must not serve in `condition`. The sender of a forwarded
+  // Completes a request that this member must not serve in `state`. The sender of a forwarded
   // request tries again with the next leader.
-  void refuse(StepContext& ctx, PendingId pending_id, Condition condition);
+  void refuse(StepContext& ctx, PendingId pending_id, ServiceState state);
 
  private:
+  void complete(StepContext& ctx, PendingId pending_id, kv::Response&& response);
   void defer(PendingId pending_id, kv::TxnResponse&& response);
   kv::Response timeout_response(const PendingRequest& request, bool has_leader) const;
 

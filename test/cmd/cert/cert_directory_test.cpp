@@ -91,7 +91,7 @@ TEST_CASE_FIXTURE(CertFixture, "the steps of a CA rotation must be run in order"
 TEST_CASE_FIXTURE(CertFixture, "an expired certificate is renewed") {
   write_file("admin/tls.crt", tls::issue_certificate({"admin"}, current_ca(), -5).certificate);
   directories.renew({}, 9);
-  CHECK(directories.list().at(1).not_after > std::time(nullptr));
+  CHECK(directories.list().at(1).validity.not_after > std::time(nullptr));
 }
 
 TEST_CASE_FIXTURE(CertFixture, "a certificate that a client put in its directory is not renewed") {

@@ -56,6 +56,29 @@ TEST_CASE_FIXTURE(ReportingNode,
   CHECK(tick().pause_us == 9'000'000);
 }
 
+TEST_CASE_FIXTURE(ReportingNode,
+                  "a join progresses only when the member comes closer than before") {
+  const auto stalled_after_chunk = [&](std::uint64_t chunk) {
+    raft::Message message;
+    message.body.emplace<raft::InstallSnapshotRequest>().chunk = chunk;
+    reporter.on_message(message);
+    return tick().join_stalled_us.value();
+  };
+  status.service = {ServiceState::joining};
+  status.recent_leader_commit = Index{100};
+  CHECK(stalled_after_chunk(0) == 0);
+  CHECK(stalled_after_chunk(1) == 0);
+  CHECK(stalled_after_chunk(0) == 1'000'000);
+  CHECK(stalled_after_chunk(1) == 2'000'000);
+  status.applied_index = Index{50};
+  CHECK(tick().join_stalled_us.value() == 0);
+  status.applied_index = Index{60};
+  status.recent_leader_commit = Index{120};
+  CHECK(tick().join_stalled_us.value() == 1'000'000);
+  status.service = {};
+  CHECK_FALSE(tick().join_stalled_us);
+}
+
 TEST_CASE_FIXTURE(ReportingNode, "a leadership transfer does not count as an election") {
   status.leader = NodeId{"a"};
   status.term = {2};
@@ -88,7 +111,6 @@ TEST_CASE_FIXTURE(ReportingNode, "lag grows only while the follower is reachable
 
 TEST_CASE_FIXTURE(ReportingNode,
                   "a limit runs out through steady growth, but not through one burst") {
-  status.caught_up = true;
   limits = {{.name = "watches", .limit = 100'000}};
   for (int second = 0; second < 60; ++second) {
     limits[0].used += second == 35 ? 50'000 : 1;

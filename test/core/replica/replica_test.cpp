@@ -48,7 +48,7 @@ TEST_CASE("R7: a member reports its status, but serves nothing else until it has
   }
   const ClientResponse response =
       server.step(start_time, client_request(++id, kv::StatusRequest{})).responses.at(0);
-  CHECK(std::get<kv::StatusResponse>(response.body).is_recovering);
+  CHECK(std::get<kv::StatusResponse>(response.body).is_recovering());
   CHECK(std::get<kv::StatusResponse>(response.body).last_index == Index{1});
   CHECK(response.revisions.current == Revision{});
   const Effects recovered = server.step(after_start(milliseconds(2000)), Tick{});
@@ -81,10 +81,10 @@ TEST_CASE("a follower recovers although steady writes keep it behind the leader"
     server.step(now, raft::ReceivedMessage{message, {42}});
   }
   const kv::StatusResponse status = server.replica().status(now.mono);
-  CHECK_FALSE(status.is_recovering);
+  CHECK_FALSE(status.is_recovering());
   CHECK(status.applied_index.value >= 5 + unsent);  // The first commit index that it was told.
   CHECK(status.applied_index.value < last.index.value + unsent);
-  CHECK(status.caught_up == (unsent == 0));
+  CHECK(status.is_caught_up() == (unsent == 0));
 }
 
 TEST_CASE("a result is cut short only if the request asks for pages") {
@@ -329,7 +329,7 @@ TEST_CASE("H7: during a long revocation, only the keep-alives of the revoked lea
   CHECK(submit(5, kv::KeepAliveRequest{{LeaseId{8}}}).size() == 1);
   CHECK(status_of(server).keys == 20);
   CHECK(status_of(server).state_hash == before.state_hash);
-  CHECK(status_of(server).caught_up);
+  CHECK(status_of(server).is_caught_up());
 
   std::vector<ClientResponse> responses;
   for (int ticks = 0; ticks < 20 && responses.empty(); ++ticks) {

@@ -10,13 +10,13 @@ from harness.sabotage import flip_in_files
 class Stop(DamageTest):
     def test_a_stop_overrides_a_reload(self):
         member, = self.form(1, GRAFTD_CHAOS="true")
-        # An unfinished request keeps the reload waiting.
+        # An unfinished request keeps the reload waiting for a moment.
         client = self.enterContext(socket.create_connection(("127.0.0.1", member.http_port)))
         client.sendall(b"PUT /v1/kv/k HTTP/1.1\r\nHost: localhost\r\nContent-Length: 2\r\n\r\nv")
         member.request("POST", "/chaos/damage", "v/small")
         member.wait_log("reloading the state from disk")
         self.assertEqual(member.terminate(15), 0)
-        self.assertEqual(member.last_log().count("started graftd"), 1)
+        self.assertNotIn("started graftd", member.last_log().partition("shutting down")[2])
 
 
 class Backups(DamageTest):

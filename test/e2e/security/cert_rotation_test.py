@@ -8,6 +8,7 @@ import time
 import unittest
 
 from harness import Cluster, request, run_client, run_graftd, start_graftd, wait_until
+from harness.certificates import age_certificate
 
 
 class BackgroundWriter(threading.Thread):
@@ -121,6 +122,8 @@ class Rotation(unittest.TestCase):
         with Cluster(1, secure=True) as cluster:
             node = cluster.start().nodes[0]
             run_graftd("cert", "renew", cluster.certs(), "node0", "-days", "7").check_returncode()
+            self.assertEqual(run_graftd("cert", "show", cluster.certs("node0")).returncode, 0)
+            age_certificate(cluster.certs("node0/tls"), cluster.certs("ca"), days=90, days_left=7)
             self.assertEqual(run_graftd("cert", "show", cluster.certs("node0")).returncode, 1)
             wait_until("a warning", lambda: "tls.crt expires in 7 days" in node.stderr())
             os.truncate(cluster.certs("node0/tls.crt"), 100)

@@ -17,8 +17,8 @@ import shutil
 import subprocess
 import unittest
 
-from harness import REPOSITORY, Cluster, http_connection, run_graftd, tls_context, wait_until
-from harness.certificates import expire_certificate
+from harness import REPOSITORY, Cluster, EtcdCluster, http_connection, request, run_graftd, tls_context, wait_until
+from harness.certificates import expire_certificate, start_with_certificate_of_no_user
 
 ROOT = pathlib.Path(REPOSITORY)
 cached_tls_context = functools.cache(tls_context)
@@ -86,6 +86,28 @@ def documented_permission(name):
                 if any(fnmatch.fnmatch(name, one) for one in re.findall("`(.*?)`", row)))
 
 
+def etcd_methods():
+    """Returns {gRPC method name: (JSON gateway path, required permission, request message)}."""
+    source = (ROOT / "net/etcd/methods.cpp").read_text().split("RequiredPermission required_permission(")[0]
+    rows = re.findall(r'RequiredPermission::(\w+),\s+"(/[\w.]+/(\w+))"(?:,\s+"([^"]+)")?', source)
+    assert len(rows) == source.count("RequiredPermission::")
+    methods = {}
+    for permission, name, short, path in sorted(rows, key=lambda row: row[2] == "AuthDisable"):
+        permission = {"none": "nothing", "authenticated": "user"}.get(permission, permission)
+        assert permission == documented_permission(name.split(".")[-1]), name
+        access, message = MESSAGES[short] if permission == "keys" else MESSAGES.get(short, ("", {}))
+        methods[name] = (path, access if permission == "keys" else permission, message)
+    return methods
+
+
+def call_grpc(port, directory, token, calls):
+    """Returns [gRPC code, message] for each (method, request) in `calls`."""
+    job = {"port": port, "folder": directory, "token": token,
+           "calls": [[name, as_json(as_protobuf(message))] for name, message in calls]}
+    return json.loads(subprocess.run(["node", ROOT / "test/e2e/security/calls.mjs"], input=json.dumps(job),
+                                     text=True, stdout=subprocess.PIPE, timeout=60, check=True).stdout)
+
+
 class PermissionMatrix(unittest.TestCase):
     maxDiff = None
 
@@ -112,7 +134,8 @@ class PermissionMatrix(unittest.TestCase):
             "a member": Caller(cluster.certs("node0"), "", {"nothing", "observe"}, FORBIDDEN),
             "an expired token": Caller(anybody, expired, {"nothing"}, INVALID_TOKEN)}
         for role, permissions in ROLES.items():
-            token, permissions = self.run_client("token", "new", role, "-role", role), permissions | {"nothing", "user"}
+            token = self.run_client("token", "new", role, "-role", role)
+            permissions = permissions | {"nothing", "probe", "user"}
             self.callers[f"{role} by name"] = Caller(cluster.certs(role), "", permissions, FORBIDDEN)
             self.callers[f"{role} by token"] = Caller(anybody, token, permissions, FORBIDDEN)
         self.callers["a wrong secret"] = Caller(anybody, token + "0", {"nothing"}, INVALID_TOKEN)
@@ -188,7 +211,7 @@ class PermissionMatrix(unittest.TestCase):
 
     def test_cross_origin_requests_are_rejected_despite_valid_credentials(self):
         """A browser presents its client certificate regardless of which site makes the request."""
-        rows = [("POST", path) for path, _, _ in self.methods().values() if path] + [("GET", "/chaos")]
+        rows = [("POST", path) for path, _, _ in etcd_methods().values() if path] + [("GET", "/chaos")]
         for path, methods in self.node.request("GET", "/openapi.json").json()["paths"].items():
             path = path.format(key="app/e/1", lease=1, id="none", name="none")
             rows += [(method.upper(), path) for method in methods]
@@ -200,24 +223,11 @@ class PermissionMatrix(unittest.TestCase):
                 self.assertEqual(result, dict.fromkeys(rows, status), name)
         self.assertEqual(self.node.status()["commit_index"], before)
 
-    def methods(self):
-        """Returns {gRPC method name: (JSON gateway path, required permission, request message)}."""
-        source = (ROOT / "net/etcd/methods.cpp").read_text().split("RequiredPermission required_permission(")[0]
-        rows = re.findall(r'RequiredPermission::(\w+),\s+"(/[\w.]+/(\w+))"(?:,\s+"([^"]+)")?', source)
-        self.assertEqual(len(rows), source.count("RequiredPermission::"))
-        methods = {}
-        for permission, name, short, path in sorted(rows, key=lambda row: row[2] == "AuthDisable"):
-            permission = {"none": "nothing", "authenticated": "user"}.get(permission, permission)
-            self.assertEqual(permission, documented_permission(name.split(".")[-1]), name)
-            access, message = MESSAGES[short] if permission == "keys" else MESSAGES.get(short, ("", {}))
-            methods[name] = (path, access if permission == "keys" else permission, message)
-        return methods
-
     def enable_auth(self):
         self.assertEqual(self.node.request("POST", "/v3/auth/enable", "{}").status, 200)
 
     def test_etcd_json_methods_require_the_documented_permissions(self):
-        methods = self.methods()
+        methods = etcd_methods()
 
         def first_status(caller, row):
             path, _, message = methods[row]
@@ -243,14 +253,56 @@ class PermissionMatrix(unittest.TestCase):
             self.assertEqual(statuses, dict.fromkeys(ROLES, 403) | {"admin": 200})
 
     def test_etcd_grpc_methods_require_the_documented_permissions(self):
-        methods = self.methods()
+        methods = etcd_methods()
 
         def send_all(caller, rows):
-            calls = [[row, as_json(as_protobuf(methods[row][2]))] for row in rows]
-            job = {"port": self.node.http_port, "folder": caller.directory, "token": caller.token, "calls": calls}
-            result = subprocess.run(["node", ROOT / "test/e2e/security/calls.mjs"], input=json.dumps(job),
-                                    text=True, stdout=subprocess.PIPE, timeout=60, check=True)
+            result = call_grpc(self.node.http_port, caller.directory, caller.token,
+                               [(row, methods[row][2]) for row in rows])
             self.enable_auth()
-            return json.loads(result.stdout)
+            return result
 
         self.compare({name: entry[1] for name, entry in methods.items()}, 1, send_all)
+
+
+class CertificateOfNoUser(unittest.TestCase):
+    """Tests etcd's access rules. PermissionMatrix has the same caller under graftd's rules."""
+    maxDiff = None
+    STATUS, ALARM = "/etcdserverpb.Maintenance/Status", "/etcdserverpb.Maintenance/Alarm"
+
+    def setUp(self):
+        self.cluster = self.enterContext(EtcdCluster(1, scheme="https", peer_scheme="https"))
+        self.port = start_with_certificate_of_no_user(self.cluster).http_port
+
+    def call(self, calls, token=""):
+        return call_grpc(self.port, self.cluster.directory, token, calls)
+
+    def test_grpc_allows_only_the_status_and_the_list_of_alarms(self):
+        calls = {name: message for name, (_, permission, message) in etcd_methods().items() if permission != "nothing"}
+        self.assertEqual(dict(zip(calls, self.call(calls.items()))),
+                         dict.fromkeys(calls, FORBIDDEN[1]) | {self.STATUS: [0, ""], self.ALARM: [0, ""]})
+        denied = [(self.ALARM, {(1, "action"): action, (3, "alarm"): alarm}) for action in (1, 2) for alarm in (1, 2)]
+        denied += [("/etcdserverpb.KV/Range", {(1, "key"): b"health"}),
+                   ("/etcdserverpb.Auth/UserGet", {(1, "name"): b"member"})]
+        self.assertEqual(self.call(denied), [FORBIDDEN[1]] * len(denied))
+        self.assertEqual(self.call([(self.STATUS, {})], "1.wrong"), [INVALID_TOKEN[1]])
+
+    def test_http_routes_and_the_json_gateway_allow_nothing_more(self):
+        context = tls_context(self.cluster.directory)
+        rows = [("GET", "/chaos")] + [("POST", "/v3" + path) for path, permission, _ in etcd_methods().values()
+                                      if path and permission != "nothing"]
+        for path, methods in request(self.port, "GET", "/openapi.json", tls=context).json()["paths"].items():
+            rows += [(method.upper(), path.format(key="k", lease=1, id="none", name="none"))
+                     for method, entry in methods.items() if entry["x-needs"] != "nothing" and path != "/metrics"]
+
+        def is_denied(method, path):
+            if not path.startswith("/v3"):
+                return request(self.port, method, path, tls=context).status in (401, 403)
+            body = json.dumps(as_json(MESSAGES["Watch"][1])) if path == "/v3/watch" else "{}"
+            response = request(self.port, method, path, body, tls=context)
+            return re.search(b"user name is empty|permission denied|CommonName", response.body)
+
+        # Only the certificate of graftd's own client counts in HTTP, because that client is no proxy.
+        probes = [("POST", "/v3/maintenance/status"), ("POST", "/v3/maintenance/alarm")]
+        for protocol, allowed in (("http/1.1", []), ("graftd", probes)):
+            context.set_alpn_protocols([protocol])
+            self.assertEqual([row for row in rows if not is_denied(*row)], allowed, protocol)

@@ -10,6 +10,7 @@ import unittest
 
 from harness import (DEADLINE_S, EtcdCluster, Ports, Vizor, graftd, request, require_program, run_client, run_graftd,
                      wait_until)
+from harness.certificates import age_certificate
 from harness.peer_frames import frame
 
 NO_KEY_IDS = ("subjectKeyIdentifier=none", "authorityKeyIdentifier=none")
@@ -281,7 +282,8 @@ class TlsFiles(unittest.TestCase):
 
     def test_peers_dial_with_their_client_certificate_and_need_an_allowed_common_name(self):
         self.issue("peer", "peer-ca", "IP:127.0.0.1", usage="serverAuth")
-        self.issue("dialer", "peer-ca", usage="clientAuth", days=3)
+        self.issue("dialer", "peer-ca", usage="clientAuth")
+        age_certificate(self.path("dialer"), self.path("peer-ca"), days=90, days_left=3)
         self.cluster.flags = ["--peer-client-cert-file=dialer.crt", "--peer-client-key-file=dialer.key",
                               "--peer-cert-allowed-cn=peer,dialer"]
         self.cluster.start()
@@ -397,12 +399,33 @@ class TlsFiles(unittest.TestCase):
             self.assertIn(b"-insecure", result.stderr)
 
     def test_graftd_node_joins_with_plain_clients_and_reports_the_expiry_of_its_peer_certificate(self):
-        self.issue("peer", "peer-ca", "IP:127.0.0.1", days=3)
+        self.issue("peer", "peer-ca", "IP:127.0.0.1")
+        age_certificate(self.path("peer"), self.path("peer-ca"), days=90, days_left=3)
         self.start_nodes(flag for flag in self.files if flag.startswith("peer-"))
         self.assertIn("client traffic is not encrypted", self.member.log())
         self.assertIn("peer.crt expires in", self.member.log())
         wait_until("the finding", lambda: b"certificate of m0 expires" in run_graftd(
             "client", "-endpoints", f"127.0.0.1:{self.member.http_port}", "status").stdout)
+
+    def findings(self):
+        self.concatenate("tls.crt", "root.crt")
+        self.concatenate("tls.key", "root.key")
+        status = run_client("-endpoints", self.member.client_url, "-certs", self.cluster.directory, "status")
+        self.assertIn(b"leader", status.stdout)
+        return (status.stdout + status.stderr).decode()
+
+    def test_short_lived_certificates_are_reported_only_when_they_are_overdue(self):
+        self.issue("peer-ca", None, is_ca=True, days=14)
+        self.issue("peer", "peer-ca", "IP:127.0.0.1")
+        age_certificate(self.path("peer"), self.path("peer-ca"), days=7, days_left=2)
+        self.issue("server", "intermediate", "IP:127.0.0.1", days=1)
+        self.start_alone()
+        self.assertNotIn("expires", self.findings() + self.member.log())
+        # The overdue certificate is not the first to expire, either in its file or on its member.
+        age_certificate(self.path("intermediate"), self.path("ca"), days=365, days_left=20)
+        self.concatenate("server.crt", "server.crt", "intermediate.crt")
+        wait_until("the finding", lambda: "certificate of m0 expires" in self.findings())
+        self.assertIn("server.crt expires in 20 days", self.member.log())
 
     def test_graftd_node_joins_with_tls_on_both_ports(self):
         self.start_nodes(self.files)

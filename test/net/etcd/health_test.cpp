@@ -14,7 +14,7 @@
 
 namespace graftd::test {
 
-TEST_CASE("Health/Watch sends one status and stays open") {
+TEST_CASE("Health/Watch sends the status, and then each change") {
   using etcd::HealthCheckResponse;
   for (const char* service : {"", "unknown"}) {
     EtcdNode node;
@@ -37,6 +37,13 @@ TEST_CASE("Health/Watch sends one status and stays open") {
     HealthCheckResponse response;
     REQUIRE(response.ParseFromString(std::get<std::string>(outputs.front())));
     CHECK(response.status() == (request.service().empty() ? HealthCheckResponse::SERVING
+                                                          : HealthCheckResponse::SERVICE_UNKNOWN));
+
+    node.context()->on_service_change({ServiceState::no_leader});
+    CHECK(outputs.size() == 1);
+    node.context()->on_service_change({ServiceState::blocked});
+    REQUIRE(response.ParseFromString(std::get<std::string>(outputs.back())));
+    CHECK(response.status() == (request.service().empty() ? HealthCheckResponse::NOT_SERVING
                                                           : HealthCheckResponse::SERVICE_UNKNOWN));
   }
 }

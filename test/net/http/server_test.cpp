@@ -363,6 +363,18 @@ TEST_CASE("stop closes idle connections, lets requests finish, and then runs its
   CHECK(server.eventually([&] { return done; }));
 }
 
+TEST_CASE("stop lets a new connection make its first request") {
+  ServerThread server;
+  RawClient client(server.port());
+  REQUIRE(server.eventually([&] { return server.server().connections() == 1; }));
+  server.run_on_loop([&] {
+    server.server().stop(std::chrono::seconds(5), [] {});
+    client.send(get("/"));
+  });
+  CHECK(status_of(client.read_response()) == 200);
+  CHECK(client.at_eof());
+}
+
 TEST_CASE("stop closes the remaining connections when its timeout expires") {
   Pending pending;
   bool done = false;

@@ -18,18 +18,10 @@ namespace {
 
 // A healthy follower whose reads wait until the test completes them.
 struct ProbedNode {
-  ProbedNode() {
-    status.is_member = true;
-    status.is_voter = true;
-    status.caught_up = true;
-    status.leader = NodeId{"node2"};
-    status.leader_contact_ms = 10;
-  }
-
   void start(const std::string& target) {
     prober.handle(parse_call(make_request("GET", target)),
                   loop_stall,
-                  false,
+                  status.service,
                   [this](const http::Response& response) {
                     responses.push_back(std::to_string(response.status) + " " + response.body);
                   });
@@ -70,17 +62,17 @@ TEST_CASE_FIXTURE(ProbedNode, "the probes of a healthy node have etcd's bodies")
   CHECK(get("/livez?verbose") == "200 [+]serializable_read ok\nok\n");
   CHECK(get("/readyz?verbose&exclude=data_corruption&exclude=non_learner&exclude=unknown") ==
         "200 [+]serializable_read ok\n[+]linearizable_read ok\nok\n");
-  status.disk_space = DiskSpace::low;
+  status.service = assess_service({.disk_space = DiskSpace::low});
   CHECK(get("/readyz?verbose").ends_with("\nwarning: the disk is full\nok\n"));
 }
 
 TEST_CASE_FIXTURE(ProbedNode, "a node that cannot write is ready, but not healthy") {
   SUBCASE("full disk") {
-    status.disk_space = DiskSpace::low;
+    status.service = assess_service({.disk_space = DiskSpace::low});
     CHECK(get("/health") == "503 {\"health\":\"false\",\"reason\":\"DISK FULL\"}\n");
   }
   SUBCASE("frozen disk") {
-    status.is_disk_stalled = true;
+    status.service = assess_service({.is_disk_stalled = true});
     CHECK(get("/health") == "503 {\"health\":\"false\",\"reason\":\"DISK STALLED\"}\n");
   }
   CHECK(get("/readyz") == "200 ok\n");
@@ -88,7 +80,7 @@ TEST_CASE_FIXTURE(ProbedNode, "a node that cannot write is ready, but not health
 }
 
 TEST_CASE_FIXTURE(ProbedNode, "a recovering node is live, but passes no check of local reads") {
-  status.is_recovering = true;
+  status.service = assess_service({.has_recovered = false});
   CHECK(get("/livez") == "200 ok\n");
   for (const char* target : {"/readyz", "/readyz/serializable_read", "/health?serializable=true"}) {
     const std::string response = get(target);
@@ -98,17 +90,14 @@ TEST_CASE_FIXTURE(ProbedNode, "a recovering node is live, but passes no check of
 }
 
 TEST_CASE_FIXTURE(ProbedNode, "/readyz needs a caught-up voter that is in contact with a leader") {
-  std::vector<kv::StatusResponse> unready(7, status);
-  unready[0].leader.reset();
-  unready[1].leader_contact_ms = -1;
-  unready[2].role = RaftRole::pre_candidate;
-  unready[3].is_voter = false;
-  unready[4].is_voter = unready[4].is_member = false;
-  unready[5].caught_up = unready[6].caught_up = false;
-  unready[6].recent_leader_commit = {9};
+  const std::vector<ServiceFacts> unready = {{.leader_contact = LeaderContact::absent},
+                                             {.leader_contact = LeaderContact::lost},
+                                             {.membership = ServiceFacts::Membership::learner},
+                                             {.membership = ServiceFacts::Membership::none},
+                                             {.is_caught_up = false}};
   std::set<std::string> reasons;
-  for (const kv::StatusResponse& changed : unready) {
-    status = changed;
+  for (const ServiceFacts& facts : unready) {
+    status.service = assess_service(facts);
     CHECK(reasons.insert(get("/readyz")).first->starts_with("503 "));
     CHECK(get("/readyz?exclude=linearizable_read&exclude=non_learner") == "200 ok\n");
     CHECK(get("/health?serializable=true").starts_with("200 "));
@@ -118,14 +107,35 @@ TEST_CASE_FIXTURE(ProbedNode, "/readyz needs a caught-up voter that is in contac
 }
 
 TEST_CASE_FIXTURE(ProbedNode, "/health accepts a learner but needs a leader and a read") {
-  status.is_voter = false;
+  status.service = {ServiceState::learner};
   CHECK(get("/readyz/non_learner") == "503 [-]non_learner failed: not supported for learner\n\n");
   CHECK(get("/health").starts_with("200 "));
   read_result = kv::UnknownOutcome{};
   CHECK(get("/health").starts_with(R"(503 {"health":"false","reason":"RANGE ERROR:)"));
   CHECK(get("/readyz/linearizable_read").starts_with("503 "));
-  status.leader.reset();
+  status.service.add(ServiceState::no_leader);
   CHECK(get("/health").starts_with(R"(503 {"health":"false","reason":"RAFT NO LEADER"})"));
+}
+
+TEST_CASE_FIXTURE(ProbedNode,
+                  "in every state, a member is live and its probes give the state's reason") {
+  for (const ServiceState state : all_service_states()) {
+    CAPTURE(name_of(state));
+    status.service = {state};
+    CHECK(get("/livez") == "200 ok\n");
+    CHECK(get("/readyz?verbose").find(reason_for(state)) != std::string::npos);
+    CHECK(get("/health?verbose").find(R"("service":")" + std::string(name_of(state))) !=
+          std::string::npos);
+    if (!status.service.is_serving()) {
+      CHECK(get("/readyz").starts_with("503 "));
+    }
+  }
+}
+
+TEST_CASE_FIXTURE(ProbedNode, "a reload does not fail the liveness form of /health") {
+  status.service = assess_service({.condition = Condition::reloading, .is_store_open = false});
+  CHECK(get("/health?serializable=true").starts_with("200 "));
+  CHECK(get("/health").starts_with("503 "));
 }
 
 TEST_CASE_FIXTURE(ProbedNode, "every probe fails if the event loop hangs") {

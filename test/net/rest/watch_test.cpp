@@ -109,7 +109,7 @@ TEST_CASE("a large revision is sent in several chunks") {
 TEST_CASE("an idle watch ends when its member has lost the leader") {
   WatchNode node;
   NativeWatcher watcher(node, {.ndjson = true}, {});
-  node.leader_contact = replica::LeaderContact::lost;
+  node.leader_contact = LeaderContact::lost;
   CHECK(watcher.read().find("no leader") != std::string::npos);
   CHECK(watcher.chunk.last);
 }

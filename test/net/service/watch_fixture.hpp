@@ -40,7 +40,7 @@ class WatchNode : public AuthNode {
     return budget->open_account(remote, [](net::Resource /*scarce*/) {});
   }
 
-  replica::LeaderContact leader_contact = replica::LeaderContact::present;
+  LeaderContact leader_contact = LeaderContact::present;
   std::shared_ptr<net::ClientBudget> budget = std::make_shared<net::ClientBudget>();
   const std::shared_ptr<service::WatchFeed> feed = std::make_shared<service::WatchFeed>(
       authorizer,

@@ -65,22 +65,40 @@ TEST_CASE("reloading a partly written directory keeps the old certificates and w
   CHECK(warnings.size() == 1);
 }
 
-TEST_CASE("a warning is logged 30 days before a certificate expires") {
-  const KeyPair ca = create_ca(100);
+TEST_CASE("a warning is logged only for a certificate that is overdue") {
+  const KeyPair ca = create_ca(10);
   std::string warnings;
   const CertificatesOptions options{
       .log_warning = [&](const std::string& message) { warnings += message; }};
-  TempCertDirectory(ca, issue_certificate({"admin"}, ca, 31)).open(options);
+  TempCertDirectory(ca, issue_certificate({"admin"}, ca, 1)).open(options);
   CHECK(warnings.empty());
-  TempCertDirectory(ca, issue_certificate({"admin"}, ca, 30)).open(options);
-  CHECK(warnings.find("tls.crt expires in 30 days") != std::string::npos);
+  TempCertDirectory(ca, issue_certificate({"admin"}, ca, -1)).open(options);
+  CHECK(warnings.find("tls.crt expired on") != std::string::npos);
+}
+
+constexpr std::time_t day = 86'400;
+
+TEST_CASE("a certificate is overdue well after two thirds of its lifetime") {
+  for (const std::time_t lifetime : {day / 24, day, 7 * day, 90 * day}) {
+    CHECK(expiry_warning({0, lifetime}, lifetime * 8 / 10).empty());
+    CHECK(expiry_warning({0, lifetime}, lifetime * 9 / 10).starts_with("expires"));
+  }
+  CHECK(expiry_warning({0, 365 * day}, 334 * day).empty());
+  CHECK(expiry_warning({0, 365 * day}, 335 * day).starts_with("expires in 30 days"));
+}
+
+TEST_CASE("a fresh certificate does not hide an overdue one that expires later") {
+  const Validity yearly{0, 365 * day};
+  const Validity daily{350 * day, 351 * day};
+  CHECK(is_more_urgent(yearly, daily, 350 * day));
+  CHECK(is_more_urgent(daily, yearly, 351 * day));
 }
 
 TEST_CASE("an issued certificate does not outlive its CA") {
   const KeyPair ca = create_ca(10);
   const auto both =
       parse_certificates(ca.certificate + issue_certificate({"a"}, ca, 99).certificate, "");
-  CHECK(both.at(0).not_after == both.at(1).not_after);
+  CHECK(both.at(0).validity.not_after == both.at(1).validity.not_after);
 }
 
 }  // namespace

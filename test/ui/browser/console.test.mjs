@@ -552,7 +552,9 @@ test("a recording has no store, the lessons have one, and a wrong address is exp
     [["replay", join(path, "run.ndjson")], ["lessons"], ["serve", "-nodes", "127.0.0.1:1"]].map((args) => Vizor.start(args)));
   t.after(() => Promise.all([replay, lessons, lost].map((vizor) => vizor.stop())));
   await see(await openPage(t, `${replay.url}#view=keys`), /There is no store to read/);
-  await see(await openPage(t, lost.url), /reaches no member.*127.0.0.1:1/, "#banner");
+  const blind = await openPage(t, lost.url);
+  await see(blind, /cannot read the events of any member.*127.0.0.1:1/, "#banner");
+  await see(blind, /The state of the cluster is unknown/, "#headline");
   await fetch(`${lessons.url}api/command`,
     { method: "POST", body: JSON.stringify({ action: "put", key: "color", value: "blue" }) });
   await see(await openPage(t, `${lessons.url}#view=keys&key=color`), /blue/);

@@ -2,6 +2,7 @@
 // that attaches to them. Also builds Kubernetes-like values.
 
 import { execFileSync, spawn } from "node:child_process";
+import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import http from "node:http";
 import https from "node:https";
@@ -79,6 +80,30 @@ export class EtcdCluster {
   async put(key, value, options) {
     const { status, text } = await this.send("PUT", `/v1/kv/${key}`, value, options);
     if (status !== 200) throw new Error(`cannot put ${key}: ${text}`);
+  }
+
+  /** Enables authentication. Each user has a role of the same name, and the password "NAME-password". */
+  async enableAuth(users) {
+    const auth = async (path, body) => {
+      const { status, text } = await this.send("POST", `/v3/auth/${path}`, JSON.stringify(body));
+      if (status !== 200) throw new Error(`cannot call ${path}: ${text}`);
+    };
+    for (const name of users) {
+      await auth("role/add", { name });
+      await auth("user/add", { name, password: `${name}-password` });
+      await auth("user/grant", { user: name, role: name });
+    }
+    await auth("enable", {});
+  }
+
+  async kill(member) {
+    member.process.kill("SIGKILL");
+    await once(member.process, "exit");
+  }
+
+  /** Starts a killed member again. */
+  revive(member) {
+    member.process = this.spawn(member.process.spawnargs.slice(1));
   }
 
   async leader() {

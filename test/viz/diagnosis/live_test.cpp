@@ -57,6 +57,22 @@ MemberReport healthy_report(const char* id, const char* peer, const char* other_
           .peers = {{.id = peer, .rtt_us = 100}, {.id = other_peer, .rtt_us = 100}}};
 }
 
+TEST_CASE("a public report stands in for a member only while its full report is not current") {
+  Monitor monitor;
+  MemberReport full = healthy_report("a", "b", "c");
+  full.cluster = "one";
+  const auto probe_at = [&](std::int64_t now_us) {
+    monitor.add(*health::report_in_health(R"({"service":"starting"})", "a", now_us), now_us);
+    return monitor.verdict(now_us)->members.at("a");
+  };
+  monitor.add(full, 0);
+  CHECK(probe_at(one_second) == Standing::serving);
+  CHECK(probe_at(4 * one_second) == Standing::starting);
+  full.observed_us = 5 * one_second;
+  monitor.add(full, full.observed_us);
+  CHECK(probe_at(6 * one_second) == Standing::serving);
+}
+
 struct ThreeReports {
   std::string causes() const { return causes_of(diagnose({a, b, c})); }
 
@@ -235,6 +251,18 @@ TEST_CASE_FIXTURE(ThreeReports, "a pause replaces the finding that the member wa
   CHECK(monitor.live_findings(a.time_us).at(0).count == 1);
 }
 
+TEST_CASE_FIXTURE(ThreeReports, "short-lived certificates are a finding only when overdue") {
+  c.cert_expires_us = c.time_us + 3'600 * one_second;
+  c.cert_overdue_us = c.time_us + 60 * one_second;
+  c.ca_expires_us = c.time_us + 3 * 86'400 * one_second;
+  c.ca_overdue_us = c.cert_overdue_us;
+  CHECK(causes() == "");
+  c.ca_overdue_us = c.time_us;
+  CHECK(worst().explanation == "The CA certificate of c expires in 3 days.");
+  c.cert_overdue_us = c.time_us;
+  CHECK(worst().explanation.starts_with("The certificate of c expires in"));
+}
+
 TEST_CASE_FIXTURE(ThreeReports, "a certificate expires even if no further report arrives") {
   a.cert_expires_us = a.time_us + 5 * one_second;
   advance(1);
@@ -286,12 +314,88 @@ TEST_CASE_FIXTURE(ThreeReports, "a voter may fail only if the others could do wi
   SUBCASE("lost votes") {
     b.faults = {{.peer = "c", .is_incoming = true, .rpc = "vote", .loss_percent = 100}};
   }
-  SUBCASE("a voter that is catching up") { c.is_recovering = true; }
+  SUBCASE("a voter that is catching up") { c.service = {ServiceState::recovering}; }
   SUBCASE("a voter that lags") { a.peers[1].lag_us = threshold::lag_us; }
   SUBCASE("a voter whose vote does not count") { c.is_rolled_back = true; }
   CHECK(verdict_of({a, b, c}).details.ends_with("2 of 3 voters work normally, and none may fail."));
   CHECK(
       verdict_of({a, b}).details.ends_with("unknown whether the cluster would survive a failure."));
+}
+
+TEST_CASE_FIXTURE(ThreeReports, "a member that is out of service is called by its state") {
+  using enum ServiceState;
+  for (const ServiceState state : {excluded, reloading, repairing, verifying, starting, blocked}) {
+    const std::string name(graftd::name_of(state));
+    c.service = {state, recovering};
+    const auto reported =
+        health::report_in_health(R"({"service":")" + name + "\"}", "c", 0).value();
+    CHECK(headline_of({a, b, c}) == "c is " + name + ". a is the leader.");
+    CHECK(verdict_of({a, b, c}).details == "2 of 3 voters work normally, and none may fail.");
+    CHECK(verdict_of({a, b, c}).needs_action);
+    CHECK(verdict_of({reported}).headline.at(0) == "c is " + name + ".");
+    if (state != blocked) {
+      CHECK(headline_of({a, b, reported}) == headline_of({a, b, c}));
+    }
+  }
+}
+
+TEST_CASE_FIXTURE(ThreeReports, "a blocked member is not reported to overwrite keys") {
+  c.incident_age_us = one_second;
+  c.service = {ServiceState::degraded};
+  CHECK(worst().advice.find("overwrite") != std::string::npos);
+  c.service.add(ServiceState::blocked);
+  CHECK(worst().advice.find("overwrite") == std::string::npos);
+}
+
+TEST_CASE_FIXTURE(ThreeReports, "a backlog needs action, and on the leader it stops writes") {
+  c.service = {ServiceState::backlog};
+  CHECK(headline_of({a, b, c}) == "c is applying a backlog. a is the leader.");
+  CHECK(causes() == "apply-backlog c");
+  CHECK(verdict_of({a, b, c}).needs_action);
+  a.service = c.service;
+  CHECK(headline_of({a, b, c}) == "Writes are unavailable. a and c are applying a backlog.");
+  CHECK(verdict_of({a, b, c}).level == Level::bad);
+}
+
+TEST_CASE_FIXTURE(ThreeReports, "a joining member is routine while it makes progress") {
+  c.service = {ServiceState::joining, ServiceState::recovering};
+  c.join_stalled_us = one_second;
+  a.peers[1].is_learner = true;
+  a.peers[1].lag_us = 600 * one_second;
+  CHECK(headline_of({a, b, c}) == "c is joining. a is the leader.");
+  CHECK(verdict_of({a, b, c}).level == Level::ok);
+  CHECK_FALSE(verdict_of({a, b, c}).needs_action);
+  SUBCASE("no progress") {
+    c.join_stalled_us = 20 * one_second;
+    CHECK(headline_of({a, b, c}) == "c is stuck joining. a is the leader.");
+    CHECK(causes() == "replication-lag c");
+  }
+  SUBCASE("the leader does not list it") { a.peers.pop_back(); }
+  SUBCASE("writes wait for it") { a.service = {ServiceState::awaiting_voters}; }
+  CHECK(verdict_of({a, b, c}).needs_action);
+}
+
+TEST_CASE("public reports show a lost quorum unless a member may have a leader") {
+  const auto lost = health::report_in_health(R"({"service":"no_leader"})", "a", 0).value();
+  const auto serving = health::report_in_health(R"({"service":"serving"})", "b", 0).value();
+  CHECK(headline_of({lost}) == "a has no leader. No reachable member can write.");
+  CHECK(verdict_of({lost}).level == Level::bad);
+  CHECK(verdict_of({lost, serving}).level == Level::warn);
+  CHECK_FALSE(health::report_in_health(R"({"health":"true"})", "a", 0));
+}
+
+TEST_CASE_FIXTURE(ThreeReports, "the service survives encoding, also for the previous release") {
+  using enum ServiceState;
+  for (const Service service : {Service{},
+                                Service{excluded, recovering},
+                                Service{joining, recovering},
+                                Service{outside, degraded, corrupt_alarm}}) {
+    a.service = service;
+    boost::json::object encoded = boost::json::parse(health::encode_report(a)).as_object();
+    CHECK(health::parse_report(encoded).value().service == service);
+    encoded.erase("service_states");
+    CHECK(health::parse_report(encoded).value().service == service);
+  }
 }
 
 TEST_CASE_FIXTURE(ThreeReports, "a quorum is lost only once an election is overdue") {
@@ -408,7 +512,7 @@ TEST_CASE_FIXTURE(ThreeReports, "a leader must have the highest term, have a quo
     CHECK(headline_of({a, b, c}) == "Writes are unavailable. a is not applying writes.");
   }
   SUBCASE("an alarm") {
-    a.has_corrupt_alarm = true;
+    a.service = {ServiceState::corrupt_alarm};
     CHECK(verdict_of({a, b, c}).level == Level::bad);
   }
 }

@@ -58,6 +58,8 @@ export class ApiError extends Error {
     this.code = code;
     /** True if the request has certainly had no effect. */
     this.isRefusal = (status >= 400 && status < 500) || status === 503 || status === 507;
+    /** True if the viewer lacks access. Do not poll then, because the member audits each denial. */
+    this.isDenial = /forbidden|unauth|certificate/.test(code);
   }
 }
 

@@ -21,7 +21,8 @@ function bytesOf(usage) {
 /** Returns the quota and its use according to the members' reports, or zeros. */
 async function readQuota() {
   const { members } = await (await fetch("api/members", { cache: "no-store" })).json();
-  const member = members.find((/** @type {any} */ { current }) => current);
+  const member = members.find((/** @type {any} */ { current, db_bytes: sizes }) =>
+    current && sizes.at(-1) !== null);
   return { quota: member?.quota_bytes ?? 0, used: member?.db_bytes.at(-1) ?? 0 };
 }
 

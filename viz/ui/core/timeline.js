@@ -43,6 +43,7 @@
  * @property {string} level
  * @property {Text[]} title
  * @property {Text} [facts]
+ * @property {string} [writes] Present if this is a verdict on what the members report.
  * @property {MemberState[]} states
  */
 /**
@@ -50,6 +51,7 @@
  * @property {string} cause
  * @property {string} severity "info", "warning" or "critical".
  * @property {string[]} members
+ * @property {string} [subject] Distinguishes findings with the same cause and members.
  * @property {number|null} from µs
  * @property {number|null} to µs
  * @property {boolean} ongoing
@@ -114,6 +116,8 @@ export class Timeline {
     this.allowsWrites = false;
     /** True if vizor shows an archive instead of a cluster. */
     this.hasArchive = false;
+    /** True if vizor has the addresses of a cluster. */
+    this.isAttached = false;
     /** Why vizor cannot pull the events of any member; empty if it can. */
     this.pullError = "";
     /** vizor's clock minus the browser's clock, in µs. */
@@ -147,6 +151,7 @@ export class Timeline {
       this.isDemo = message.demo === true;
       this.allowsWrites = message.writes === true;
       this.hasArchive = message.archive === true;
+      this.isAttached = message.attached === true;
       this.recorded = message.recorded === true;
       this.#setRun(String(message.run ?? ""));
     }
@@ -326,7 +331,8 @@ export class Timeline {
     if (open && step) {
       return { ...summarizeStep(open, step, members), at: cursorSummary?.at ?? step.at };
     }
-    if (cursorSummary?.at || !now || members.length === 0) return cursorSummary;
+    if (cursorSummary?.at || !now) return cursorSummary;
+    if (members.length === 0 && !now.writes) return cursorSummary;
     return { likely: false, ...now, at: 0, members,
       facts: now.facts ?? [] };
   }

@@ -1,5 +1,6 @@
 // The findings of the home view: the problems of members, worst first. vizor writes their text.
 
+import { namedFindings } from "../console/named_findings.js";
 import { el, icon, setAttribute, setText } from "../core/dom.js";
 import { sanitize } from "../core/sanitize.js";
 import { dayTime, formatCount } from "../core/time.js";
@@ -13,7 +14,7 @@ const RECENT_US = 300e6;
 const TEXT_CHARS_MAX = 1000;
 /** The view that shows the evidence for a cause, if not the events. @type {[RegExp, string][]} */
 const EVIDENCE_VIEWS = [
-  [/^(expensive-client|failing-client|stalled-watcher|slow-requests)$/, "clients"],
+  [/^(apply-backlog|expensive-client|failing-client|stalled-watcher|slow-requests)$/, "clients"],
   [/^lease-pileup$/, "leases"], [/^quota-exceeded$/, "space"],
   [/^(disk-|slow-disk|cpu-|slow-link|lossy-link|replication-lag|process-paused)/, "metrics"]];
 
@@ -99,7 +100,8 @@ export class FindingsView extends HTMLElement {
 
   /** @param {import("../core/timeline.js").Timeline} timeline */
   draw(timeline) {
-    const { findings, live, clock } = timeline;
+    const { live, clock } = timeline;
+    const findings = namedFindings(timeline);
     const previous = this.cards;
     this.cards = new Map();
     /** @type {[Element[], Element[]]} */

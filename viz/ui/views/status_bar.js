@@ -27,8 +27,7 @@ function bannerText({ phase, notice, pullError, source }) {
   if (phase.name === "refused") return phase.why;
   if (phase.name === "lost") return `Not connected since ${clockTime(phase.since)}. Retrying.`;
   const isBlind = pullError !== "" && source === "";
-  return notice || (isBlind ? `vizor reaches no member, so it cannot tell whether the cluster ` +
-    `works: ${pullError}` : "");
+  return notice || (isBlind ? `vizor cannot read the events of any member: ${pullError}` : "");
 }
 
 /**

@@ -1,0 +1,1 @@
+"""Tests of what a member says and does in each ServiceState."""
