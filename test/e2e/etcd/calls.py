@@ -87,10 +87,13 @@ class GrpcCall(Call):
     transport = "gRPC"
     lost_connection = UNAVAILABLE
 
+    async def greet(self):
+        await self.connection.start(window=wire.DEFAULT_WINDOW)
+
     async def begin(self, port, token=None, requires_leader=False):
         self.connection = connection = Http2Connection()
         await connection.open(port, None)
-        await connection.start(window=wire.DEFAULT_WINDOW)
+        await self.greet()
         self.stream = connection.streams[1] = Stream(1, wire.DEFAULT_WINDOW, keeps_messages=True)
         block = wire.call_block(self.kind.method, token) + wire.hpack_literal(b"hasleader", b"true") * requires_leader
         connection.output += wire.frame(wire.HEADERS, wire.END_HEADERS, 1, block)
@@ -117,6 +120,13 @@ class GrpcCall(Call):
         if self.name == "watch" and 4 in message:
             return describe_cancel(3 in message, message[6][0].decode())
         return OK
+
+
+class EagerGrpcCall(GrpcCall):
+    """The call of a client that does not wait for the server's settings, and so reaches a starting member."""
+
+    async def greet(self):
+        await self.connection.send(self.connection.client_preface(wire.DEFAULT_WINDOW))
 
 
 class JsonCall(Call):

@@ -7,7 +7,7 @@ import socket
 import unittest
 
 from e2e.etcd import lifecycle, lifecycle_table
-from e2e.etcd.calls import UNAVAILABLE, GrpcCall, JsonCall
+from e2e.etcd.calls import UNAVAILABLE, EagerGrpcCall, JsonCall
 from harness import DEADLINE_S, EtcdCluster, graftd, http_connection, request, wire
 
 
@@ -34,7 +34,7 @@ class CallLifecycle(unittest.TestCase):
         member.start().wait_ready("/metrics")
 
         async def run():
-            calls = GrpcCall("watch", b"key"), GrpcCall("put", b"key"), JsonCall("put", b"key")
+            calls = EagerGrpcCall("watch", b"key"), EagerGrpcCall("put", b"key"), JsonCall("put", b"key")
             for call in calls:
                 self.addCleanup(call.close)
                 await call.begin(member.http_port, token, requires_leader=True)

@@ -63,7 +63,7 @@ TABLE = [
     ("state", deleted, SERVES, WAITS),
     ("state", truncated, SERVES, WAITS),
     ("state", unreadable, SERVES, WAITS),
-    ("state_header", unreadable, SERVES, EXITS),
+    ("state_header", unreadable, SERVES, WAITS),
     ("log", zeroed, SERVES, READMITTED),
     ("log", deleted, SERVES, READMITTED),
     ("log", truncated, SERVES, READMITTED),
@@ -71,7 +71,7 @@ TABLE = [
     ("identity", zeroed, SERVES, READMITTED),
     ("identity", unreadable, SERVES, READMITTED),
     ("formation", zeroed, SERVES, READMITTED),
-    ("formation", unreadable, SERVES, EXITS),
+    ("formation", unreadable, SERVES, READMITTED),
     ("incarnations", zeroed, SERVES, READMITTED),
     ("incarnations", unreadable, SERVES, READMITTED),
 ]
