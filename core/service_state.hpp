@@ -9,7 +9,7 @@
 #include <span>
 #include <string_view>
 
-// What a member can do for its clients now, and why not more.
+// The service state: which requests a member can serve now, and the reason for any limit.
 //
 // assess_service() turns the facts about a member into one value, its Service. The listener, the
 // start gate, request errors, the probes, gRPC health, the metrics and the health report all read
@@ -50,7 +50,7 @@ enum class ServiceState : std::uint8_t {
 // The time limit of a request whose client sets none.
 constexpr Duration default_request_timeout = std::chrono::seconds(5);
 
-// What happens to gRPC connections. A client with several endpoints uses only an accepted one.
+// The handling of gRPC connections. A client with several endpoints uses only an accepted one.
 enum class ConnectionPolicy : std::uint8_t {
   accept,
   defer,   // New connections wait, as they do at a starting etcd.

@@ -111,7 +111,7 @@ struct Process::Lasting {
   std::optional<kv::StateMachine> old_store;  // The next run frees it while it answers probes.
 };
 
-// Owns what exists before the store is open, mainly the event loop and the client port, and
+// Owns what exists before the store is open, mainly the event loop and the client server, and
 // forwards the port's requests to the RunningNode once there is one.
 class Process::Run {
  public:

@@ -155,7 +155,7 @@ std::string_view health_reason(const ProbeState& probe, Service service) {
 bool check_service(ProbeState& probe, Service service) {
   probe.state = service.state();
   for (const ServiceState state : all_service_states()) {
-    // /health gives a lagging member the time of its read.
+    // For /health, a lagging member passes if it catches up before its read times out.
     if (!service.has(state) || (probe.is_health && state == ServiceState::lagging)) {
       continue;
     }

@@ -57,7 +57,7 @@ struct HandshakeResult {
   std::string rejected_certificate{};
   // Set if the rejected client may be a load balancer's TLS check that has passed: in TLS 1.3, a
   // client without a certificate completes its handshake before the server rejects it. A client
-  // that goes on to send more than this many bytes has sent a request, and so is no such check.
+  // that then sends more than this many bytes has sent a request, and so is no such check.
   std::optional<std::size_t> probe_bytes_left{};
   // The identity in the remote end's verified certificate. Null if the handshake failed, or if
   // there was no certificate or no usable common name. Also null for a peer role with separate

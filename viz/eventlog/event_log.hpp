@@ -61,7 +61,7 @@ class EventLog {
   // Accepts events that arrived at `now_us`, in any order, and passes them to the safety checker
   // and the reorder buffer. They reach the journal and the view in a later flush_ordered() call.
   void add(std::vector<ingest::StoredEvent> events, std::int64_t now_us);
-  // Accepts what a member has told a probe at `now_us`. It counts for the verdict, but is no event.
+  // Accepts a member's response to a probe at `now_us`. It counts for the verdict, but is no event.
   void add_probe(health::MemberReport report, std::int64_t now_us);
   // Moves the buffered events whose order is now final into the journal, and updates the cluster
   // view and the timeline. Also appends events that report lost input and new results of the safety

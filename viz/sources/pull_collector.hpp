@@ -22,7 +22,7 @@ namespace graftd::viz::sources {
 // delivery waits for the backlog of every member that responds, so that vizor can put them in
 // order.
 //
-// A member that yields no events is asked what it tells anyone. It may be starting, or vizor's
+// A member that yields no events is probed for its public state. It may be starting, or vizor's
 // login may wait for a quorum, so these probes have their own thread.
 class PullCollector final : public Source {
  public:

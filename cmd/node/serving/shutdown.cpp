@@ -13,8 +13,7 @@ namespace {
 // The limit for the calls in progress. With the other waits, it stays within the 10 s of `docker
 // stop`.
 constexpr Duration grace_period = std::chrono::seconds(5);
-// The limit for each of: calls after a failure, a log write in progress, and
-// the last events.
+// The limit for each of: calls after a failure, a log write in progress, and the last events.
 constexpr Duration drain_timeout = std::chrono::seconds(1);
 
 // The limit for the calls before a restart. New probes wait meanwhile, and may time out after 1 s.
