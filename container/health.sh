@@ -30,8 +30,7 @@ probe() {
     *) host=$address port=$3 ;;
   esac
   case $host in
-    '' | 0.0.0.0) host=127.0.0.1 ;;
-    '[::]') host='[::1]' ;;
+    '' | 0.0.0.0 | '[::]') host=127.0.0.1 ;;
   esac
   if [ -n "$(setting certs "${GRAFTD_CERTS:-}")" ]; then
     # The certificate is not verified, because the request is local and contains no secret, and a

@@ -50,7 +50,7 @@ for group in "$@"; do
     machines)
       optional+=(docker.io:dockerd iptables:iptables debootstrap:debootstrap
         qemu-system-x86:qemu-system-x86_64 busybox-static cpio:cpio util-linux:unshare debhelper:dh
-        lintian:lintian docker-compose)
+        lintian:lintian docker-compose containernetworking-plugins)
       ;;
     programs)
       required+=(prometheus:promtool)

@@ -185,11 +185,6 @@ def compat_jobs(name, path, exclusive=False):
     return pytest_suite(name, path, *STEPS, program="test/compat/with-tools.sh", exclusive=exclusive)
 
 
-def kubeadm_jobs(build):
-    return [job for name in ("kubeadm", "kubeadm_migration")
-            for job in compat_jobs(name, f"test/compat/{name}_test.py", exclusive=True)(build)]
-
-
 UNIT_TESTS = ("graftd_unit_tests",)
 SIMULATORS = ("graftd_sim", "graftd_timeline_sim")
 E2E_PROGRAMS = ("graftd", "graftd_sim", "graftd_modelcheck")
@@ -246,11 +241,13 @@ SUITES = [
           compat_jobs("kubernetes", "test/compat/kubernetes_test.py"), ("e2e",)),
     Suite("archive-k8s", "compatibility", "an archive of Kubernetes on etcd: undo, and a restore from S3",
           compat_jobs("archive-k8s", "test/compat/archive_kubernetes_test.py"), ("e2e", "programs")),
-    Suite("kubeadm", "compatibility",
-          "a kubeadm control plane grows, shrinks, and moves from etcd and back (needs root)",
-          kubeadm_jobs, ("e2e", "manifests")),
-    Suite("helm", "packaging", "the Helm chart: lint, a dry run, and its pods in network namespaces (needs root)",
+    Suite("kubeadm", "compatibility", "a kubeadm control plane grows and shrinks (needs root)",
+          compat_jobs("kubeadm", "test/compat/kubeadm_test.py", exclusive=True), ("e2e", "manifests")),
+    Suite("helm", "packaging", "the Helm chart: lint, a dry run, and its network policies (needs root)",
           compat_jobs("helm", "test/compat/helm_test.py"), ("e2e", "manifests")),
+    Suite("kubelet", "packaging", "the Helm chart and kubeadm's migration under three real kubelets (needs root)",
+          pytest_suite("kubelet", "test/kubelet", *STEPS, program="test/compat/with-tools.sh", timeout_s=3600),
+          ("e2e", "manifests", "machines")),
     Suite("patroni", "compatibility", "Patroni on graftd",
           compat_jobs("patroni", "test/compat/patroni_test.py"), ("programs",)),
     Suite("libraries", "compatibility", "etcd client libraries for Python and Node.js",

@@ -169,33 +169,18 @@ std::vector<std::string> reachable_addresses() {
   return ipv4.empty() ? ipv6 : ipv4;
 }
 
-std::string wildcard_address() {
-  const std::vector<std::string> addresses = reachable_addresses();
-  return addresses.empty() || addresses.front().find(':') == std::string::npos ? "0.0.0.0" : "::";
-}
-
-namespace {
-
-std::optional<udp::endpoint> resolve_ipv4(asio::io_context& loop, const HostPort& address) {
-  boost::system::error_code ec;
-  const auto found =
-      udp::resolver(loop).resolve(udp::v4(), address.host, std::to_string(address.port), ec);
-  return ec || found.empty() ? std::nullopt : std::optional(found.begin()->endpoint());
-}
-
-}  // namespace
-
 // Connecting a UDP socket sends no packet, but makes the kernel choose a route and a source
 // address.
 std::optional<std::string> source_ipv4_address_for(const HostPort& destination) {
   asio::io_context loop;
-  const std::optional<udp::endpoint> resolved = resolve_ipv4(loop, destination);
-  if (!resolved) {
+  boost::system::error_code ec;
+  const auto found = udp::resolver(loop).resolve(
+      udp::v4(), destination.host, std::to_string(destination.port), ec);
+  if (found.empty()) {
     return std::nullopt;
   }
   udp::socket socket(loop);
-  boost::system::error_code ec;
-  socket.connect(*resolved, ec);
+  socket.connect(found.begin()->endpoint(), ec);
   const auto local = ec ? udp::endpoint() : socket.local_endpoint(ec);
   return ec || local.address().is_loopback() ? std::nullopt
                                              : std::optional(local.address().to_string());
@@ -203,8 +188,15 @@ std::optional<std::string> source_ipv4_address_for(const HostPort& destination) 
 
 bool resolves_to_local_address(const HostPort& address) {
   asio::io_context loop;
-  const std::optional<udp::endpoint> resolved = resolve_ipv4(loop, address);
-  return resolved && is_local_address(resolved->address().to_string());
+  boost::system::error_code ignored;
+  const auto found =
+      udp::resolver(loop).resolve(address.host, std::to_string(address.port), ignored);
+  for (const auto& entry : found) {
+    if (is_local_address(entry.endpoint().address().to_string())) {
+      return true;
+    }
+  }
+  return false;
 }
 
 bool is_loopback_host(const std::string& host) {

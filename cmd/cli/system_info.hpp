@@ -57,15 +57,11 @@ std::vector<std::string> reachable_addresses();
 // if the name does not resolve, there is no route, or the route is via loopback. May block on DNS.
 std::optional<std::string> source_ipv4_address_for(const HostPort& destination);
 
-// Returns the address to bind in order to listen on all interfaces: "0.0.0.0", or "::" on a machine
-// that has only IPv6. Do not advertise it to other machines.
-std::string wildcard_address();
-
 // Returns true if the numeric IP address `address` belongs to an active interface of this machine
 // or is in 127.0.0.0/8. Does not resolve names.
 bool is_local_address(const std::string& address);
 
-// Returns true if the host of `address` resolves to an IPv4 address of this machine, including
+// Returns true if the host of `address` resolves to an IP address of this machine, including
 // loopback. May block on DNS.
 bool resolves_to_local_address(const HostPort& address);
 

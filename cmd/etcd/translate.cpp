@@ -21,7 +21,6 @@
 #include <arpa/inet.h>
 #include <chrono>
 #include <sys/socket.h>
-#include <unistd.h>
 
 namespace graftd::etcdmain {
 namespace {
@@ -67,11 +66,6 @@ void set_identity(const Settings& settings, node::Options& options) {
   }
 }
 
-bool has_ipv6() {
-  const int descriptor = ::socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  return descriptor >= 0 && ::close(descriptor) == 0;
-}
-
 bool is_ip_address(const std::string& host) {
   in_addr address{};
   return host.find(':') != std::string::npos || ::inet_pton(AF_INET, host.c_str(), &address) == 1;
@@ -89,8 +83,8 @@ void add_listeners(const Settings& settings, UrlsField field, Listeners& listene
     std::string& host = listen.address.host;
     if (host == "localhost") {
       host = "127.0.0.1";
-    } else if (host == "0.0.0.0" || host == "::") {
-      host = has_ipv6() ? "::" : "0.0.0.0";  // In Go, either wildcard accepts both protocols.
+    } else if (host == "0.0.0.0") {
+      host = net::all_interfaces;  // In Go, either wildcard accepts both protocols.
     } else if (listen.path.empty() && !is_ip_address(host)) {
       throw cli::UsageError(fmt::format(
           "--{}: expected IP in URL for binding ({}); use 0.0.0.0 for all interfaces", name, url));

@@ -9,6 +9,7 @@
 #include "cmd/node/options/certificates.hpp"
 #include "cmd/node/storage/backup_file.hpp"
 #include "core/duration.hpp"
+#include "core/list_text.hpp"
 #include "net/health/member_report.hpp"
 #include "net/rest/chaos.hpp"
 #include "store/file.hpp"
@@ -522,6 +523,7 @@ void RunningNode::report_health(const kv::StatusResponse& status, Timestamps now
   report_.version = GRAFTD_VERSION;
   report_.uses_etcd_flags = options_.policy.uses_etcd_flags;
   report_.settings = describe_shared_settings(options_);
+  report_.foreign_peers = list_text(member_.foreign_peers());
   report_certificate_expiry(options_, report_);
   report_restarts(report_);
   publish_report();

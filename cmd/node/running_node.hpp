@@ -95,7 +95,7 @@ class RunningNode {
   void emit(event::Body event) { replica_loop_.step(replica::ExternalEvent{std::move(event)}); }
 
   // Returns the response to GET /metrics, in the Prometheus text format.
-  http::Response metrics() const { return stats_.metrics(); }
+  http::Response metrics() const { return stats_.metrics(member_.foreign_peers().size()); }
 
   // Executes a fault injection request to /chaos, and returns the
   // response.

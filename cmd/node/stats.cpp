@@ -164,7 +164,7 @@ std::vector<health::LimitUse> StatsCollector::limits(
   return uses;
 }
 
-http::Response StatsCollector::metrics() const {
+http::Response StatsCollector::metrics(std::uint64_t foreign_peers) const {
   const Instant now = net::instant_now();
   const std::string directory = sources_.options.member_directory();
   const kv::StatusResponse status = sources_.replica.status(now);
@@ -190,8 +190,10 @@ http::Response StatsCollector::metrics() const {
       .free_bytes = cli::free_disk_bytes(directory),
       .pending_writes = sources_.requests.pending_writes(),
       .puts = sources_.replica.store().history().puts(),
+      .deletes = sources_.replica.store().history().deletes(),
       .freed_versions = sources_.replica.store().history().freed_versions(),
       .slow_applies = sources_.client_server.activity().slow_applies(),
+      .foreign_peers = foreign_peers,
       .client_errors = sources_.client_server.activity().error_totals(),
       .etcd_log_writes = etcd_write_latencies_.snapshot(),
       .calls = sources_.client_server.call_stats()};

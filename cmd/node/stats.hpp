@@ -71,8 +71,8 @@ class StatsCollector {
   std::vector<health::LimitUse> limits(const kv::StatusResponse& status,
                                        const std::vector<health::LimitUse>& previous = {}) const;
 
-  // Returns the response to GET /metrics.
-  http::Response metrics() const;
+  // Returns the response to GET /metrics. See Formation::foreign_peers() for the count.
+  http::Response metrics(std::uint64_t foreign_peers) const;
 
  private:
   const Sources sources_;

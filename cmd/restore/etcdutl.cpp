@@ -2,6 +2,7 @@
 #include "cmd/cli/command.hpp"
 #include "cmd/restore/restore.hpp"
 #include "cmd/subcommands.hpp"
+#include "net/service/etcd_version.hpp"
 #include "store/input_file.hpp"
 
 #include <boost/json.hpp>
@@ -39,34 +40,50 @@ std::string format_size(std::uint64_t bytes) {
   return fmt::format("{:.{}f} {}B", size, size < 10 ? 1 : 0, *prefix);
 }
 
+// graftd's backups record no version, so they get the one that `etcdctl snapshot save` reports.
+std::string_view version_of(const store::etcd::Summary& summary) {
+  const bool is_from_graftd = summary.time_us != 0;
+  if (summary.storage_version.empty() && is_from_graftd) {
+    return net::etcd_cluster_version;
+  }
+  return summary.storage_version;
+}
+
 void print_status(const SnapshotFile& file, const std::string& format) {
   const std::uint32_t hash = file.hash();
   const std::uint64_t revision = file.summary().revisions.current.value;
   const std::uint64_t keys = file.summary().key_count;
   const std::uint64_t size = file.bolt().size();
+  const std::string version(version_of(file.summary()));
   if (format == "json") {
     std::cout << boost::json::object{{"hash", hash},
                                      {"revision", revision},
                                      {"totalKey", keys},
-                                     {"totalSize", size}}
+                                     {"totalSize", size},
+                                     {"version", version}}
               << "\n";
   } else if (format == "fields") {
-    std::cout << fmt::format("\"Hash\" : {}\n\"Revision\" : {}\n\"Keys\" : {}\n\"Size\" : {}\n",
-                             hash,
-                             revision,
-                             keys,
-                             size);
-  } else if (format == "table") {
     std::cout << fmt::format(
-        "{0}\n|   HASH   |    REVISION     | TOTAL KEYS | TOTAL SIZE |\n{0}\n| {1:8x} | {2:15} | "
-        "{3:10} | {4:>10} |\n{0}\n",
-        "+----------+-----------------+------------+------------+",
+        "\"Hash\" : {}\n\"Revision\" : {}\n\"Keys\" : {}\n\"Size\" : {}\n\"Version\" : {}\n",
         hash,
         revision,
         keys,
-        format_size(size));
+        size,
+        version);
+  } else if (format == "table") {
+    std::cout << fmt::format(
+        "{0}\n|   HASH   |    REVISION     | TOTAL KEYS | TOTAL SIZE | VERSION |\n{0}\n| {1:8x} | "
+        "{2:15} | "
+        "{3:10} | {4:>10} | {5:>7} |\n{0}\n",
+        "+----------+-----------------+------------+------------+---------+",
+        hash,
+        revision,
+        keys,
+        format_size(size),
+        version);
   } else if (format == "simple") {
-    std::cout << fmt::format("{:x}, {}, {}, {}\n", hash, revision, keys, format_size(size));
+    std::cout << fmt::format(
+        "{:x}, {}, {}, {}, {}\n", hash, revision, keys, format_size(size), version);
   } else {
     throw cli::UsageError("--write-out must be simple, json, fields or table");
   }

@@ -191,7 +191,7 @@ HostPort parse_listen_address(const ServeFlags& flags,
                               const std::string& text,
                               std::uint16_t port) {
   if (flags.insecure || !flags.credentials.certs.empty()) {
-    return cli::parse_address_flag(flag, text, port, cli::wildcard_address());
+    return cli::parse_address_flag(flag, text, port, net::all_interfaces);
   }
   HostPort address = cli::parse_address_flag(flag, text, port, cli::loopback_address);
   cli::require_loopback(flag, address);

@@ -19,6 +19,14 @@ groups:
           summary: '{{ $labels.instance }} has no leader: writes and linearizable reads fail'
           runbook: docs/operations/monitoring.md#graftdnoleader
 
+      - alert: GraftdClusterSplit
+        expr: graftd_foreign_peers > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: 'another cluster runs among the peers of {{ $labels.instance }}: keep all data directories'
+          runbook: docs/operations/monitoring.md#graftdclustersplit
+
       - alert: GraftdLeaderChangesOften
         expr: increase(graftd_leader_changes_total[15m]) > 4
         labels: {severity: warning}

@@ -233,3 +233,19 @@ tests:
             exp_annotations:
               summary: 'committed writes wait 9s to be applied on b'
               runbook: docs/operations/monitoring.md#graftdapplybacklog
+
+  - name: the alert for a split lasts as long as the split
+    interval: 1m
+    input_series:
+      - series: graftd_foreign_peers{instance="a"}
+        values: '2x60 0'
+    alert_rule_test:
+      - eval_time: 60m
+        alertname: GraftdClusterSplit
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a}
+            exp_annotations:
+              summary: 'another cluster runs among the peers of a: keep all data directories'
+              runbook: docs/operations/monitoring.md#graftdclustersplit
+      - eval_time: 61m
+        alertname: GraftdClusterSplit

@@ -12,6 +12,21 @@ bool has_ip_literal(const std::string& address) {
   return address.starts_with('[') || address.find_first_not_of("0123456789.:") == std::string::npos;
 }
 
+// A learner that has never started has no data and no vote.
+bool is_alone_in(const Configuration& configuration) {
+  return configuration.members.size() == 1 &&
+         std::ranges::all_of(configuration.unstarted,
+                             [](const auto& place) { return place.second.is_learner; });
+}
+
+bool is_alone_in(const EtcdLog& log) {
+  return log.members.contains(log.member_id) &&
+         std::ranges::all_of(log.members, [&](const auto& entry) {
+           const auto& [id, member] = entry;
+           return id == log.member_id || (member.is_learner && member.name.empty());
+         });
+}
+
 }  // namespace
 
 // As in etcd, a member that witnesses a MemberUpdate runs on until the operator restarts it. One
@@ -31,7 +46,7 @@ void Formation::update_registration(const View& view,
   registration_ = {index,
                    is_committed,
                    configuration.find(settings_.name)->peer_addresses(),
-                   configuration.members.size() + configuration.unstarted.size() == 1};
+                   is_alone_in(configuration)};
   if (registration_.addresses.front() == old_address_) {
     return;
   }
@@ -47,7 +62,7 @@ void Formation::update_registration(const View& view,
 void Formation::register_etcd_member(const EtcdLog& own,
                                      const std::map<std::uint64_t, UnstartedMember>& members) {
   if (const auto self = members.find(own.member_id); self != members.end()) {
-    registration_ = {.is_alone = own.members.size() == 1 && own.members.contains(own.member_id)};
+    registration_ = {.is_alone = is_alone_in(own)};
     std::ranges::transform(
         self->second.peer_urls, std::back_inserter(registration_.addresses), address_of_url);
   }

@@ -12,6 +12,7 @@ namespace {
 constexpr Duration survey_timeout = std::chrono::seconds(2);
 // The survey before a member starts must not delay it much if another member's machine is down.
 constexpr Duration start_survey_timeout = std::chrono::milliseconds(300);
+constexpr Duration split_check_interval = std::chrono::seconds(5);
 // Anyone can add an address by sending a handshake. A real member dials again.
 constexpr std::size_t dialers_max = 16;
 
@@ -76,12 +77,13 @@ Survey Formation::begin_survey(Instant now, const View& view) {
                            [](const auto& member) { return member.second.http_address.empty(); }));
   const bool has_doubt = awaits_etcd_member || prefers_name() || !view.has_leader ||
                          is_forming(view) || view.disputed_entry || suspected_rule_ ||
-                         surveys_due_ > 0;
+                         surveys_due_ > 0 || (now >= split_check_due_ && may_be_split());
   surveys_due_ = std::max(surveys_due_ - 1, 0);
   if (!has_doubt) {
     dialers_.clear();
     return {};
   }
+  split_check_due_ = now + split_check_interval;
   const bool is_starting = view.has_data && !view.is_running && !is_restored();
   std::vector<Endpoint> endpoints = endpoints_of(locate(known_members_), settings_.name);
   if (!view.is_running) {
@@ -133,6 +135,7 @@ Decision Formation::decide(Instant now, const View& view, const std::vector<Repo
                       !other.configuration.contains(settings_.name) && last_rule_ != Rule::join);
   });
   learn_addresses(view, reports);
+  update_foreign_peers(now, view, reports);
   Decision decision = select_rule(now, view, reports);
   const bool takes_part =
       view.etcd ? !settings_.force &&

@@ -26,6 +26,9 @@
 // * A store is deleted only while no replica runs on it, and only if it can hold no acknowledged
 //   write. In every other conflict the node exits, and the operator decides.
 //
+// Under Settings::joins_freely, an operator grows a cluster by extending its list, so a majority of
+// empty nodes proves nothing. A candidate without data then needs every listed node.
+//
 // Data from elsewhere enters as a store in Record::Stage::restored. Such a node is a newcomer that
 // is preferred as the candidate. The others give up their copies and receive the candidate's.
 //
@@ -150,6 +153,10 @@ class Formation {
   // until then the members find each other through their reports.
   Configuration locate(Configuration members) const;
 
+  // Returns the addresses, of members or from the settings, at which another established cluster
+  // has recently answered this running node.
+  std::set<std::string> foreign_peers() const;
+
   // Reports that a member has rejected this node's handshake.
   void on_link_rejected() { surveys_due_ = surveys_after_rejection; }
 
@@ -237,6 +244,9 @@ class Formation {
   std::optional<Decision> check_membership(const View& view, const Reports& reports) const;
   std::optional<Decision> check_other_clusters(const View& view, const Reports& reports) const;
   Decision find_warning(const View& view, const Reports& reports) const;
+  bool is_foreign(const View& view, const Report& other) const;
+  bool may_be_split() const;
+  void update_foreign_peers(Instant now, const View& view, const Reports& reports);
 
   // formation.cpp
   Decision select_rule(Instant now, const View& view, const Reports& reports);
@@ -266,6 +276,8 @@ class Formation {
   std::optional<std::string> old_address_;  // The registered address that it gives up.
   std::map<NodeId, Move> moves_;            // Those of other members that the log may lack.
   std::deque<Endpoint> dialers_;
+  std::map<std::string, Instant> foreign_seen_at_;  // See foreign_peers().
+  Instant split_check_due_;
   // The endpoints whose latest report forbids creating a cluster. A node does not respond while it
   // creates one, so its silence changes nothing.
   std::set<Endpoint> rivals_;

@@ -9,6 +9,16 @@ namespace graftd::formation {
 
 namespace {
 
+// A split outlasts a lost answer or a quick restart of the other cluster's member.
+constexpr Duration foreign_peer_memory = std::chrono::seconds(15);
+
+bool has_endpoint(const Member& member, const Endpoint& endpoint) {
+  if (endpoint.is_client_address) {
+    return member.http_address == endpoint.address;
+  }
+  return std::ranges::count(member.peer_addresses(), endpoint.address) > 0;
+}
+
 bool lacks_entry(const Report& leader, const Position& entry) {
   if (leader.entry_term == Term{}) {
     return leader.last_index < entry.index;
@@ -252,10 +262,8 @@ std::optional<Decision> Formation::check_other_clusters(const View& view,
 }
 
 Decision Formation::find_warning(const View& view, const Reports& reports) const {
-  const auto foreign = std::ranges::find_if(reports, [&](const Report& other) {
-    return !other.cluster.text.empty() && other.cluster != view.cluster &&
-           !is_dialer(other.endpoint);
-  });
+  const auto foreign =
+      std::ranges::find_if(reports, [&](const Report& other) { return is_foreign(view, other); });
   if (record_.relies_on_etcd() &&
       (!view.has_data || surveyed_at_ - hopeful_at_ < settings_.join_timeout)) {
     return {Rule::stay};  // A converted cluster begins with an election.
@@ -269,6 +277,45 @@ Decision Formation::find_warning(const View& view, const Reports& reports) const
   }
   return foreign != reports.end() ? Decision{Rule::foreign_endpoint, *foreign}
                                   : Decision{Rule::stay};
+}
+
+bool Formation::is_foreign(const View& view, const Report& other) const {
+  return !other.cluster.text.empty() && other.cluster != view.cluster && !is_dialer(other.endpoint);
+}
+
+// A member that has gone to another cluster rejects its link, which starts a survey. No link shows
+// what runs at the other configured addresses.
+bool Formation::may_be_split() const {
+  const auto is_member = [&](const Endpoint& endpoint) {
+    return std::ranges::any_of(known_members_.members, [&](const auto& member) {
+      return has_endpoint(member.second, endpoint);
+    });
+  };
+  return !foreign_seen_at_.empty() || !std::ranges::all_of(configured_endpoints(), is_member);
+}
+
+void Formation::update_foreign_peers(Instant now, const View& view, const Reports& reports) {
+  if (!view.is_running || is_forming(view)) {
+    foreign_seen_at_.clear();
+    return;
+  }
+  for (const Report& other : reports) {
+    if (other.is_established && is_foreign(view, other)) {
+      foreign_seen_at_[other.endpoint.address] = now;
+    } else if (other.cluster == view.cluster) {
+      foreign_seen_at_.erase(other.endpoint.address);
+    }
+  }
+  std::erase_if(foreign_seen_at_,
+                [&](const auto& seen) { return now - seen.second >= foreign_peer_memory; });
+}
+
+std::set<std::string> Formation::foreign_peers() const {
+  std::set<std::string> addresses;
+  for (const auto& [address, seen_at] : foreign_seen_at_) {
+    addresses.insert(address);
+  }
+  return addresses;
 }
 
 }  // namespace graftd::formation

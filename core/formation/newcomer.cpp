@@ -36,6 +36,18 @@ std::string choose_candidate(const Report& own, const std::vector<Report>& repor
   return best != nullptr ? best->listed_as : "";
 }
 
+// Returns the other listed voters that have not answered that they would start without data.
+std::vector<std::string> find_undecided(const Report& own, const std::vector<Report>& reports) {
+  std::vector<std::string> undecided = own.voters;
+  std::erase(undecided, own.listed_as);
+  for (const Report& other : reports) {
+    if (is_fellow_voter(own, other) && other.can_create) {
+      std::erase(undecided, other.listed_as);
+    }
+  }
+  return undecided;
+}
+
 }  // namespace
 
 Decision Formation::decide_as_newcomer(Instant now, const View& view, const Reports& reports) {
@@ -194,8 +206,14 @@ Decision Formation::elect(Instant now, const View& view, Reports reports) {
       waiting.evidence = other;
     }
   }
-  if (!own.can_create || candidate_ != own.listed_as ||
-      !is_majority(supporters.size(), own.voters)) {
+  // Where nodes join freely, the list may have grown, and one silent node may have all the data.
+  const bool needs_all = settings_.joins_freely && !is_restored();
+  if (needs_all) {
+    waiting.members = find_undecided(own, reports);
+  }
+  const bool has_support = needs_all ? supporters.size() == own.voters.size()
+                                     : is_majority(supporters.size(), own.voters);
+  if (!own.can_create || candidate_ != own.listed_as || !has_support) {
     return waiting;
   }
   if (const auto starting = std::ranges::find_if(reports, &Report::is_starting);

@@ -74,9 +74,6 @@ std::string address_of(std::string_view remote) {
     return host;
   }
   std::array<char, INET6_ADDRSTRLEN> text{};
-  if (IN6_IS_ADDR_V4MAPPED(&address)) {
-    return ::inet_ntop(AF_INET, &address.s6_addr[12], text.data(), text.size());
-  }
   std::fill_n(&address.s6_addr[8], 8, 0);
   return fmt::format("{}/64", ::inet_ntop(AF_INET6, &address, text.data(), text.size()));
 }

@@ -115,6 +115,7 @@ void visit_state_fields(Report& report, Visitor visit) {
   visit("repaired_age_us", report.repaired_age_us);
   visit("exposure", report.exposure);
   visit("repairs", report.repairs);
+  visit("foreign_peers", report.foreign_peers);
   visit("disputed_with", report.disputed_with);
   visit("incident", report.names.incident);
 }

@@ -164,6 +164,7 @@ struct MemberReport {
   std::int64_t starved_seconds = 0;
 
   std::string cluster{};
+  std::string foreign_peers{};  // The peers' addresses that lead to another cluster, for display.
   std::int64_t term = 0;
   std::string leader{};   // Empty if the member is not in contact with a leader.
   std::string address{};  // For clients.

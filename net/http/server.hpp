@@ -238,7 +238,7 @@ class Server {
   // port that is bound. Throws std::runtime_error with a message for the operator on failure. May
   // block on a DNS lookup, so call it before the loop runs.
   std::uint16_t listen(const net::ListenAddress& address);
-  // Listens on a TCP address. An empty host means 0.0.0.0, and port 0 picks a free port.
+  // Listens on a TCP address. An empty host means all interfaces, and port 0 picks a free port.
   void listen(const std::string& host, std::uint16_t port);
   // Starts accepting connections from a duplicate of `socket`. Each connection goes to whichever
   // server accepts it first. Throws std::runtime_error on failure.

@@ -229,7 +229,7 @@ std::optional<HandshakeError> validate_hello(const Hello& hello,
         "{} belongs to cluster {}, but {} to cluster {}; these are separate clusters: if one was "
         "restored or forced, stop the members of the other; if {} only reuses a member's address, "
         "give it another one; if it has lost its data, remove that member, move its data directory "
-        "aside and add it again",
+        "aside and add it again; keep that directory, which may have the only copy of some writes",
         hello.node.text,
         hello.cluster.text,
         self_identity.node.text,

@@ -250,8 +250,11 @@ std::shared_ptr<OutboundLink> Network::Impl::make_outbound(const NodeId& peer) {
           .make_hello = [this, peer] { return hello_for(peer); },
           .on_hello_response =
               [this, peer](const HelloResponse& response) { on_hello_response(peer, response); },
-          .on_probe = [this](const NodeId& from,
-                             const Probe& probe) { route_probe(LinkDirection::in, from, probe); },
+          .on_probe =
+              [this](const NodeId& from, const Probe& probe) {
+                on_outbound_message(from);
+                route_probe(LinkDirection::in, from, probe);
+              },
           .on_arriving = [this](const NodeId& from) { on_arriving(from); },
           .on_up =
               [this, peer] {
@@ -300,8 +303,10 @@ void Network::Impl::on_inbound_up(const NodeId& peer) {
 // A peer that cannot dial this server, because one of the two has moved, sends on this server's
 // outbound link. A break of that link then signals that the peer died.
 void Network::Impl::on_outbound_message(const NodeId& peer) {
-  if (acceptor->find(peer) == nullptr && outbound.contains(peer)) {
+  if (acceptor->find(peer) == nullptr && outbound.contains(peer) &&
+      !outbound_only_peers.contains(peer)) {
     outbound_only_peers.insert(peer);
+    callbacks.on_link(peer, LinkState::up, DialError::none, "");
   }
 }
 

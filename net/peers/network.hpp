@@ -65,7 +65,7 @@ namespace graftd::peers {
 
 // A change in the connectivity to a peer, as reported to Callbacks::on_link.
 enum class LinkState : std::uint8_t {
-  up,           // The peer's connection to this server was accepted.
+  up,           // The peer has a connection on which it sends to this server.
   down,         // The connection on which the peer sends has closed; the peer may have died.
   rejected,     // This server or the peer rejected the handshake; an operator must act.
   unreachable,  // Dialing the peer failed. Reported again only if the reason changes.

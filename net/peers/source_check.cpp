@@ -15,18 +15,6 @@ namespace {
 
 using IpAddress = boost::asio::ip::address;
 
-// Removes the scope of an IPv6 address, and the prefix with which a dual-stack socket reports an
-// IPv4 address.
-IpAddress canonical_address(const IpAddress& address) {
-  if (address.is_v4()) {
-    return address;
-  }
-  if (address.to_v6().is_v4_mapped()) {
-    return boost::asio::ip::make_address_v4(boost::asio::ip::v4_mapped, address.to_v6());
-  }
-  return boost::asio::ip::address_v6(address.to_v6().to_bytes());
-}
-
 bool lists_address(const net::AddressList& list, const IpAddress& address) {
   for (const addrinfo* info = list.get(); info != nullptr; info = info->ai_next) {
     boost::asio::ip::tcp::endpoint endpoint;
@@ -70,6 +58,16 @@ bool matches_in_dns(const IpAddress& source, const std::vector<std::string>& nam
 }
 
 }  // namespace
+
+IpAddress canonical_address(const IpAddress& address) {
+  if (address.is_v4()) {
+    return address;
+  }
+  if (address.to_v6().is_v4_mapped()) {
+    return boost::asio::ip::make_address_v4(boost::asio::ip::v4_mapped, address.to_v6());
+  }
+  return boost::asio::ip::address_v6(address.to_v6().to_bytes());
+}
 
 void SourceCheck::start(boost::asio::io_context& loop,
                         const boost::asio::ip::address& remote,

@@ -12,6 +12,10 @@
 
 namespace graftd::peers {
 
+// Removes the scope of an IPv6 address, and the prefix with which a dual-stack socket reports an
+// IPv4 address.
+boost::asio::ip::address canonical_address(const boost::asio::ip::address& address);
+
 // Checks that a connection comes from one of the alternative names in its certificate, as etcd does
 // for peers. An IP address matches directly. A DNS name matches if it resolves to the source
 // address, or if the reverse lookup of that address yields it; a wildcard can match only in the

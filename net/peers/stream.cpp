@@ -108,7 +108,7 @@ void Stream::check_source(const tls::HandshakeResult& handshake,
       .status = tls::HandshakeResult::Status::rejected,
       .reason = fmt::format("its certificate is not valid for its address {}; add that address to "
                             "the certificate's alternative names",
-                            source.to_string())};
+                            canonical_address(source).to_string())};
   auto& loop = static_cast<boost::asio::io_context&>(
       boost::asio::query(socket_.get_executor(), boost::asio::execution::context));
   source_check_.start(

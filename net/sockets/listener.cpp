@@ -33,7 +33,7 @@ std::string describe_listen_error(const ListenAddress& listen, int error) {
     return "permission denied; choose a port above 1023";
   }
   if (error == EADDRNOTAVAIL) {
-    return "this machine has no such address; use a local address, or 0.0.0.0 for all interfaces";
+    return "this machine has no such address; use a local address, or [::] for all interfaces";
   }
   return std::generic_category().message(error) + "; check the address";
 }
@@ -77,21 +77,23 @@ int open_unix_listener(const ListenAddress& listen) {
   return bind_and_listen(listen, address, sizeof(name));
 }
 
-int open_tcp_listener(const ListenAddress& listen) {
-  // The resolver may prefer ::1 for localhost, but clients expect to reach it at 127.0.0.1.
-  const std::string& host = listen.address.host;
-  const char* name = host.c_str();
-  if (host.empty()) {
-    name = "0.0.0.0";
-  } else if (host == "localhost") {
-    name = "127.0.0.1";
+bool has_ipv6() {
+  const int descriptor = ::socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  if (descriptor < 0) {
+    return false;
   }
+  ::close(descriptor);
+  return true;
+}
+
+int open_tcp_listener(const ListenAddress& listen) {
+  const std::string host = host_to_bind(listen.address.host);
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
   hints.ai_flags = AI_PASSIVE | AI_NUMERICSERV;
   addrinfo* found = nullptr;
   const int error =
-      ::getaddrinfo(name, std::to_string(listen.address.port).c_str(), &hints, &found);
+      ::getaddrinfo(host.c_str(), std::to_string(listen.address.port).c_str(), &hints, &found);
   if (error != 0) {
     throw_cannot_listen(listen, fmt::format("{}; check the address", ::gai_strerror(error)));
   }
@@ -127,6 +129,14 @@ std::variant<ListenAddress, AddressError> parse_listen_address(std::string_view 
     listen.address.port = 0;
   }
   return listen;
+}
+
+std::string host_to_bind(const std::string& host) {
+  if (host.empty() || host == all_interfaces) {
+    return has_ipv6() ? "::" : "0.0.0.0";
+  }
+  // The resolver may prefer ::1 for localhost, but clients expect to reach it at 127.0.0.1.
+  return host == "localhost" ? "127.0.0.1" : host;
 }
 
 int open_listener(const ListenAddress& listen) {

@@ -11,9 +11,13 @@
 
 namespace graftd::net {
 
+// The host that means all interfaces: with IPv4 and IPv6, or with IPv4 on a machine without IPv6.
+// "0.0.0.0" means only IPv4.
+inline constexpr const char* all_interfaces = "::";
+
 // A TCP address or a Unix socket on which a server accepts connections.
 struct ListenAddress {
-  // Port 0 selects a free port. An empty host means 0.0.0.0, and "::" accepts IPv4 as well.
+  // Port 0 selects a free port. An empty host means `all_interfaces`.
   HostPort address{};
   std::string path{};       // If not empty, a Unix socket that replaces `address`.
   bool plaintext = false;   // Connections use no TLS, even if the server has certificates.
@@ -29,6 +33,9 @@ std::string format_listen_address(const ListenAddress& listen);
 // Parses HOST:PORT, http://HOST:PORT, https://HOST:PORT, unix://PATH or unixs://PATH. The schemes
 // http and unix set `plaintext`. The port may be 0, and an absolute PATH needs no "//".
 std::variant<ListenAddress, AddressError> parse_listen_address(std::string_view text);
+
+// Returns the name or address that a socket on this machine must bind in order to listen on `host`.
+std::string host_to_bind(const std::string& host);
 
 // Returns the descriptor of a new listening socket, which the caller must close. Replaces the file
 // of a Unix socket on which no process listens. May block on DNS. Throws std::runtime_error with a

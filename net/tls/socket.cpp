@@ -1,5 +1,6 @@
 #include "net/tls/socket.hpp"
 
+#include "core/host_port.hpp"
 #include "net/clients/round_robin.hpp"
 #include "net/loop/worker.hpp"
 #include "net/tls/certificates.hpp"
@@ -7,7 +8,6 @@
 #include <boost/asio/execution_context.hpp>
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/post.hpp>
-#include <fmt/core.h>
 
 #include <algorithm>
 #include <atomic>
@@ -101,10 +101,12 @@ class HandshakeService : public asio::execution_context::service {
 }  // namespace
 
 std::string format_endpoint(const asio::ip::tcp::endpoint& endpoint) {
-  const std::string host = endpoint.address().to_string();
-  const std::string port = std::to_string(endpoint.port());
-  return endpoint.address().is_v6() ? fmt::format("[{}]:{}", host, port)
-                                    : fmt::format("{}:{}", host, port);
+  asio::ip::address address = endpoint.address();
+  // A socket that accepts both families reports an IPv4 address as ::ffff:a.b.c.d.
+  if (address.is_v6() && address.to_v6().is_v4_mapped()) {
+    address = asio::ip::make_address_v4(asio::ip::v4_mapped, address.to_v6());
+  }
+  return to_string(HostPort{address.to_string(), endpoint.port()});
 }
 
 // One handshake in progress. The event loop does the socket I/O and the worker does the

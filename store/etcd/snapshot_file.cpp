@@ -192,6 +192,8 @@ void SnapshotFile::read_meta() {
       compacted = std::max(compacted, parse_revision(value));
     } else if (name == "consistent_index") {
       summary_.consistent_index = {from_big_endian(value)};
+    } else if (name == "storageVersion") {
+      summary_.storage_version = value;
     }
   }
   // If the latest changes were deletes, a compaction may have removed them and their revisions.

@@ -52,9 +52,10 @@ struct Summary {
   kv::Cost history{};              // The size of their history.
   std::uint64_t delete_bytes = 0;  // See kv::Quota::delete_bytes().
   Digest digest{};                 // A hash of the keys, their history, the leases and the users.
-  Index consistent_index{};   // The last log entry that an etcd member has applied to its `db`.
-  ClusterId cluster{"etcd"};  // The cluster that was backed up.
-  std::int64_t time_us = 0;   // The Unix time of the backup, or 0 if it is unknown.
+  Index consistent_index{};       // The last log entry that an etcd member has applied to its `db`.
+  ClusterId cluster{"etcd"};      // The cluster that was backed up.
+  std::int64_t time_us = 0;       // The Unix time of the backup, or 0 if it is unknown.
+  std::string storage_version{};  // Unvalidated. Only etcd 3.6 and later record one.
   Users users{};
   std::uint64_t auth_revision = 0;  // As etcd counts it.
   kv::Alarms alarms{};

@@ -112,10 +112,10 @@ class Host:
         """Returns the path by which the test reaches an absolute path of this host."""
         return pathlib.Path(f"/proc/{self.holder.pid}/root{path}")
 
-    def mount(self, source, target, read_only=False):
+    def mount(self, source, target):
         """Mounts the test's directory `source` at `target`, which must be below /etc or /var/lib."""
         source.mkdir(parents=True, exist_ok=True)
-        self.run("mount", "--bind", "--mkdir", "-o", "ro" if read_only else "rw", source, target)
+        self.run("mount", "--bind", "--mkdir", source, target)
 
     def probe(self, container, kind):
         """Returns whether the HTTP probe `kind` of a Kubernetes container succeeds on this host."""

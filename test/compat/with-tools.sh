@@ -1,25 +1,31 @@
 #!/usr/bin/env bash
-# Runs pytest on one file of this directory after installing into build/tools what Debian does not package:
-# Kubernetes, helm and SeaweedFS from conda-forge, if micromamba is available, and the npm package etcd3.
+# Runs pytest on one file of this directory, or on test/kubelet, after installing into build/tools what Debian does not package:
+# Kubernetes, helm, CoreDNS and SeaweedFS from conda-forge, if micromamba is available, and the npm package etcd3.
 # If an installation is impossible, the test reports that it was skipped.
 # Usage: test/compat/with-tools.sh FILE [PYTEST_OPTION...]
 set -eu
 root=$(cd "$(dirname "$0")/../.." && pwd)
 tools=$root/build/tools
 mkdir -p "$tools"
-export PATH=$tools/kubernetes/bin:$tools/seaweedfs/bin:$PATH NODE_PATH=$tools/node_modules
+export PATH=$tools/kubernetes/bin:$tools/coredns/bin:$tools/seaweedfs/bin:$PATH NODE_PATH=$tools/node_modules
 
 # Several tests may start at once.
 exec 9>"$tools/lock"
 flock 9
 case $1 in
-  *kubernetes_test.py* | *kubeadm*_test.py* | *helm_test.py*)
+  *kubernetes_test.py* | *kubeadm_test.py* | *helm_test.py* | *test/kubelet*)
     if ! hash kube-apiserver kubeadm kubectl helm 2>/dev/null && command -v micromamba >/dev/null; then
       echo 'Installing Kubernetes and helm'
       micromamba create -q -y -p "$tools/kubernetes" -c conda-forge 'kubernetes-server=1.34' \
         'kubernetes-client=1.34' 'kubernetes-helm=4' || true
     fi
     ;;&
+  *test/kubelet*)
+    if ! hash coredns 2>/dev/null && command -v micromamba >/dev/null; then
+      echo 'Installing CoreDNS'
+      micromamba create -q -y -p "$tools/coredns" -c conda-forge coredns || true
+    fi
+    ;;
   *archive_kubernetes_test.py*)
     if ! hash weed 2>/dev/null && command -v micromamba >/dev/null; then
       echo 'Installing SeaweedFS'
@@ -37,7 +43,8 @@ exec 9>&-
 
 # The hosts that these tests simulate (hosts.py) disappear with the namespaces.
 case $1 in
-  *kubeadm*_test.py* | *helm_test.py*)
+  *test/kubelet*) exec "$root/test/kubelet/run.sh" "$@" ;;
+  *kubeadm_test.py* | *helm_test.py*)
     unshare=(unshare --net --mount --pid --fork --kill-child --mount-proc)
     if "${unshare[@]}" true; then
       TEST_HAS_OWN_NAMESPACES=1 exec "${unshare[@]}" "$root/scripts/pytest.sh" "$@"

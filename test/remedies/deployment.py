@@ -8,8 +8,12 @@ import json
 import os
 import pathlib
 import re
+import select
 import shutil
+import socket
+import socketserver
 import subprocess
+import threading
 import typing
 
 from harness import DEADLINE_S, ETCD, GRAFTD, Member, Ports, SwapCluster, clean_environment, graftd, request, wait_until
@@ -25,9 +29,37 @@ def readable(line):
         return line
 
 
+def pattern_of(words):
+    return re.compile(".*".join(map(re.escape, re.split(r"\{\w*\}| \.\.\. ", words))), re.S)
+
+
 def value_of(key):
     """Every other value is large enough for a value file."""
     return (b"value of " + key) * (1 + key[-1] % 2 * 50)
+
+
+@contextlib.contextmanager
+def forwarding(port, target_port):
+    """Forwards the connections to one local port to another. Open ones outlast the context."""
+    def relay(client, *_):
+        with contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", target_port)) as target:
+            other_end = {client: target, target: client}
+            while True:
+                source = select.select(list(other_end), [], [])[0][0]
+                data = source.recv(65536)
+                if not data:
+                    return
+                other_end[source].sendall(data)
+
+    class Server(socketserver.ThreadingTCPServer):
+        allow_reuse_address = daemon_threads = True
+
+    with Server(("127.0.0.1", port), relay) as server:
+        threading.Thread(target=server.serve_forever).start()
+        try:
+            yield
+        finally:
+            server.shutdown()
 
 
 class Machine(Member):
@@ -37,6 +69,7 @@ class Machine(Member):
         super().__init__(cluster, name)
         self.usual_flags = []
         self.last_flags = ()
+        self.hidden_port = None  # Where it listens for peers, if not at its peer address.
         self.kept_copy = self.directory + ".kept"  # Where a situation may leave an earlier copy of the directory.
 
     @property
@@ -271,13 +304,23 @@ class Advice:
     def read(self, words):
         """Waits for the message that has `words`, and returns it as a new Advice. {} and " ... " match any text."""
         source = self.source or self.member.messages
-        pattern = re.compile(".*".join(map(re.escape, re.split(r"\{\w*\}| \.\.\. ", words))), re.S)
+        pattern = pattern_of(words)
         try:
             text = wait_until("", lambda: next(filter(pattern.search, reversed(source())), None),
                               self.delay_s + 2 * DEADLINE_S, 0.2)
         except AssertionError:
             raise AssertionError(f"no message about {self.member} says {words!r}: {source()[-3:]}") from None
         return dataclasses.replace(self, text=text)
+
+    def read_on_others(self, words, count):
+        """Returns the Advice of each other member that logs `words`, and asserts that there are `count` of them."""
+        def printers():
+            others = [] if self.source else self.member.cluster.others(self.member)
+            return [other for other in others if any(map(pattern_of(words).search, other.messages()))]
+        wait_until(f"{words!r} on {count} other members", lambda: len(printers()) >= count, 2 * DEADLINE_S, 0.2)
+        found = printers()
+        assert len(found) == count, f"{found} print this too; set `printers` in the row"
+        return [Advice(other).read(words) for other in found]
 
     def about(self, member):
         return dataclasses.replace(self, member=member)

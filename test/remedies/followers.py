@@ -2,6 +2,9 @@
 
 Paths, flags and commands come from the printed text. Beyond that, an operator knows the members' usual flags, where the
 backup is, and how to add and remove a member, and starts the members again when the remedy is complete.
+
+A follower runs for each member that prints the message, unless it is marked with @for_the_cluster. It yields between
+its steps, so that a test can take them on all of those members at once.
 """
 
 import os
@@ -10,12 +13,20 @@ import shutil
 import signal
 
 from harness import ETCD, real_etcdutl, wait_until
-from remedies.deployment import NODE, Advice, Deployment
-from remedies.situations import roll_back
+from remedies.deployment import NODE, Advice, Deployment, forwarding
+from remedies.situations import boot_alone, roll_back
 
 FORCE_FLAG = r"(--?force-new-cluster)"
 ABANDON_FLAG = r"((?:-abandon-members|GRAFTD_ABANDON_MEMBERS)=\w+(?:,\w+)*)"
 MOVE_FLAG = r"((?:-moved-from|GRAFTD_MOVED_FROM)=[\d.:]+)"
+KEEP = "keep .* may have the only copy of some writes"
+FOR_THE_CLUSTER = set()
+
+
+def for_the_cluster(follow):
+    """Marks a remedy that is the same whoever prints it: it covers all members, names one, or says to choose one."""
+    FOR_THE_CLUSTER.add(follow)
+    return follow
 
 
 def accept_loss(cluster, advice, warning):
@@ -33,6 +44,7 @@ def give_up_stopped_members(cluster, advice):
     cluster.give_up(*(member for member in cluster.others(advice.member) if not member.alive()))
 
 
+@for_the_cluster
 def start_again(cluster, advice):
     advice.says(r"[Ss]tart (it|the member again|the other|all voters|graftd on the data directory of each)")
     cluster.boot()
@@ -49,10 +61,22 @@ def replace_member(cluster, advice):
     if re.search(r"[Rr]emove (it|th[\w ]+ member), move|run `etcdctl member remove`", advice.text):
         cluster.remove(member)
     cluster.move_aside(directory)
+    yield
     if "or its usual -peers" in advice.text and cluster.list_flag() in member.usual_flags:
         member.boot()
     else:
         cluster.add(member)
+
+
+@for_the_cluster
+def replace_named_member(cluster, advice):
+    advice.says(KEEP)
+    yield from replace_member(cluster, advice.about(cluster.named(advice.says(r"if (\w+) only reuses"))))
+
+
+def replace_and_keep_directory(cluster, advice):
+    advice.says(KEEP)
+    yield from replace_member(cluster, advice)
 
 
 def remove_member(cluster, advice):
@@ -77,6 +101,7 @@ def choose_another_address(cluster, advice):
     cluster.members.append(owner.boot())
 
 
+@for_the_cluster
 def replace_alarmed_member(cluster, advice):
     alarmed = re.search(r"memberID:(\d+)", cluster.shell(advice.says("(etcdctl alarm list)")))[1]
     member = next(one for one in cluster.members if int(cluster.listed_id(one), 16) == int(alarmed))
@@ -93,6 +118,11 @@ def put_directory_back(cluster, advice):
     cluster.boot()
 
 
+@for_the_cluster
+def restore_on_none(cluster, advice):
+    put_directory_back(cluster, advice)
+
+
 def delete_damaged_file(cluster, advice):
     os.unlink(advice.says(r"(/\S+) is damaged.* delete this file"))
     advice.member.boot()
@@ -103,7 +133,7 @@ def start_others_and_replace(cluster, advice):
     advice.member.halt()
     for member in [other.boot() for other in cluster.others(advice.member)]:
         member.header()
-    replace_member(cluster, advice)
+    yield from replace_member(cluster, advice)
 
 
 def start_without_data(cluster, advice):
@@ -113,17 +143,20 @@ def start_without_data(cluster, advice):
     cluster.boot()
 
 
+@for_the_cluster
 def start_over(cluster, advice):
     advice.says("stop all nodes, move their directories aside and start them again")
     clear_directories(cluster, cluster.members)
     cluster.boot()
 
 
+@for_the_cluster
 def stop_other_cluster(cluster, advice):
     advice.says("stop the members of the other")
     cluster.give_up(*cluster.others(advice.member))
 
 
+@for_the_cluster
 def give_stranger_another_address(cluster, advice):
     stranger = cluster.named(advice.says(r"if (\w+) only reuses a member's address, give it another one"))
     cluster.remove(stranger)
@@ -131,24 +164,62 @@ def give_stranger_another_address(cluster, advice):
     cluster.members.remove(stranger)
 
 
+@for_the_cluster
+def start_with_the_same_list(cluster, advice):
+    names, flag = advice.says(r"\| waiting for ([\d.:,]+).* start them with the same (\S+) and TLS")
+    for member in map(cluster.named, names.split(",")):
+        member.boot(next(word for word in advice.member.usual_flags if word.startswith(flag)))
+
+
+@for_the_cluster
+def merge_clusters(cluster, advice):
+    """Follows "Merging two clusters" in the guide, and keeps the cluster of the first member."""
+    advice.says("[Kk]eep all data directories.* back up both clusters, and merge them")
+    kept = cluster.members[0]
+    leaving = [one for one in cluster.members if one.header()["cluster_id"] != kept.header()["cluster_id"]]
+    cluster.shell(f"graftd client -endpoints {kept.client_address} snapshot save kept.backup")
+    cluster.shell(f"graftd client -endpoints {leaving[0].client_address} snapshot save other.backup")
+    clear_directories(cluster, leaving)
+    cluster.shell("graftd client revert -deleted -from other.backup -yes key/")
+    for member in leaving:
+        member.usual_flags.clear()
+        cluster.add(member)
+
+
+def correct_address(cluster, advice):
+    advice.says("if the address is a mistake, correct it")
+    boot_alone(advice.member).header()
+    cluster.members.remove(advice.member)
+
+
 # Addresses.
+
+
+def repair_route(cluster, advice):
+    assert not re.search(MOVE_FLAG, advice.text)
+    member = cluster.named(advice.says(r"(\S+) does not lead to this node yet.* check DNS .* headless Service"))
+    with forwarding(member.raft_port, member.hidden_port):
+        member.assert_has(cluster.acknowledged)
 
 
 def declare_move(cluster, advice):
     address_flag, list_flag, move = advice.says(r"new address in (\S+), .* all members in (\S+), and " + MOVE_FLAG)
     assert any(word.startswith(address_flag) for word in advice.member.process.args)
+    advice.member.halt()
+    yield
     advice.member.boot(f"{list_flag}={cluster.list_flag().partition('=')[2]}", move)
 
 
-def declare_every_move(cluster, advice):
-    for own in [Advice(member).read("only if the member has moved") for member in cluster.members]:
-        declare_move(cluster, own)
-
-
 def move_member_here(cluster, advice):
-    address, move = advice.says(r"is running at (\S+); .* stop it for good, and start this node with " + MOVE_FLAG)
-    cluster.give_up(cluster.named(address))
+    address, move = advice.says(r"is running at (\S+); .* stop it for good, .*start this node with " + MOVE_FLAG)
+    original = cluster.named(address)
+    cluster.give_up(original)
+    yield
+    if "copy its directory again" in advice.text:
+        shutil.copytree(original.directory, advice.member.wipe().directory, symlinks=True)
     advice.member.boot(move)
+    yield
+    advice.member.header()
 
 
 def add_under_another_name(cluster, advice):
@@ -198,7 +269,7 @@ def force_without_join(cluster, advice):
 
 def remove_flag_and_replace(cluster, advice):
     remove_flag(cluster, advice)
-    replace_member(cluster, Advice(advice.member).read("if that cluster is the right one"))
+    yield from replace_member(cluster, Advice(advice.member).read("if that cluster is the right one"))
 
 
 def force_this_member(cluster, advice):
@@ -206,11 +277,17 @@ def force_this_member(cluster, advice):
     force(cluster, advice.member, advice.says("one .*?with " + FORCE_FLAG))
 
 
+@for_the_cluster
+def force_one_member(cluster, advice):
+    force_this_member(cluster, advice)
+
+
 def force_a_former_member(cluster, advice):
     flag = advice.says(FORCE_FLAG + " requires the data directory of a former member")
     force(cluster, cluster.others(advice.member)[0], flag)
 
 
+@for_the_cluster
 def force_named_member(cluster, advice):
     names = advice.says(r"([\d.]+:\d+)(?:: it)? has no leader.* restart that node|use .* on (\w+) instead|"
                         r"restart (\w+), which has the best log")
@@ -246,6 +323,7 @@ def go_back_to_this_copy(cluster, advice):
         force_named_member(cluster, Advice(advice.member.boot()).read("only if no majority is left"))
 
 
+@for_the_cluster
 def take_force_back(cluster, advice):
     forced = cluster.named(advice.says(r"(\w+) at \S+ runs cluster .* if that was a mistake, stop it")).halt()
     for member in [other.boot() for other in cluster.others(forced)]:
@@ -261,6 +339,7 @@ def overwrite_and_compact(cluster, advice):
     member.wait_log("repaired this member")
 
 
+@for_the_cluster
 def keep_this_state(cluster, advice):
     for member in cluster.others(advice.member):
         member.save()
@@ -269,6 +348,7 @@ def keep_this_state(cluster, advice):
     disarm(cluster, advice)
 
 
+@for_the_cluster
 def force_this_state(cluster, advice):
     cluster.stop()
     force(cluster, advice.member, advice.says("restart the one you keep once with " + FORCE_FLAG))
@@ -280,14 +360,10 @@ def force_without_the_tail(cluster, advice):
     force(cluster, advice.member, advice.says("start it once with " + FORCE_FLAG))
 
 
-def replace_members_left_behind(cluster, advice):
-    for member in cluster.members[1:]:
-        replace_member(cluster, Advice(member.boot()).read("which was forced from"))
-
-
 def replace_and_lose_its_writes(cluster, advice):
     accept_loss(cluster, advice, "lacks writes that are committed in|without those writes")
-    replace_member(cluster, advice)
+    advice.says(KEEP + "|saves the lost writes from the old directory")
+    yield from replace_member(cluster, advice)
 
 
 def export_lost_writes(cluster, advice):
@@ -298,7 +374,7 @@ def export_lost_writes(cluster, advice):
         rescue.plan(1)
         restore_cluster(rescue)
         rescue.members[0].assert_has(cluster.at_risk)
-    replace_and_lose_its_writes(cluster, advice)
+    yield from replace_and_lose_its_writes(cluster, advice)
 
 
 def keep_both_clusters(cluster, advice):
@@ -313,6 +389,7 @@ def keep_both_clusters(cluster, advice):
 # Backups and exports.
 
 
+@for_the_cluster
 def restore_backup(cluster, advice):
     advice.says("[Rr]estore (a backup|a snapshot|the same file)")
     restore_cluster(cluster)
@@ -437,6 +514,7 @@ def disarm(cluster, advice):
         cluster.shell(command)
 
 
+@for_the_cluster
 def delete_keys(cluster, advice):
     advice.says("[Dd]elete keys")
     client = f"graftd client -endpoints {cluster.members[0].client_address}"
@@ -447,6 +525,7 @@ def delete_keys(cluster, advice):
     cluster.boot()
 
 
+@for_the_cluster
 def raise_quota(cluster, advice):
     flag = advice.says(r"raise `?(-[\w-]+)|raise the quota|a larger quota") or cluster.quota_flag
     for member in cluster.members:
@@ -541,6 +620,7 @@ def delete_log_and_move_back(cluster, advice):
 def delete_etcd_files(cluster, advice):
     database, *patterns = advice.says(r"delete (\S+) and etcd's (\S+) and (\S+) files")
     os.unlink(database)
+    yield
     for pattern in patterns:
         cluster.shell(f"find {advice.member.directory} -name '{pattern}' -delete")
 
@@ -586,6 +666,7 @@ def snapshot_with_etcd(cluster, advice):
     restore_cluster(cluster)
 
 
+@for_the_cluster
 def go_back_to_etcd(cluster, advice):
     """Every member prints the command with its own directory."""
     command = advice.says("nothing was modified, so etcd can be started again|`(mv .*?)`")
@@ -597,8 +678,13 @@ def go_back_to_etcd(cluster, advice):
 
 def abandon_members(cluster, advice):
     """An abandoned member that returns must receive the data of the others."""
-    advice.member.boot(advice.says(r"restart \w+ member with " + ABANDON_FLAG)).assert_has(cluster.acknowledged)
+    advice.member.halt()
+    yield
+    advice.member.boot(advice.says(r"restart \w+ member with " + ABANDON_FLAG))
+    yield
+    advice.member.assert_has(cluster.acknowledged)
     advice.member.write()
+    yield
     cluster.boot()
 
 
@@ -610,6 +696,7 @@ def swap_and_abandon(cluster, advice):
     cluster.boot()
 
 
+@for_the_cluster
 def abandon_all_others(cluster, advice):
     variable, flag = advice.says(rf"the others in (\w+), and also with {FORCE_FLAG} if that leaves no majority")
     force(cluster, advice.member, flag, f"{variable}={','.join(map(str, cluster.others(advice.member)))}")

@@ -9,7 +9,7 @@ import signal
 import subprocess
 import unittest
 
-from harness import ETCD, SmallDisk, real_etcd, request, require_program, wait_until
+from harness import ETCD, Ports, SmallDisk, real_etcd, request, require_program, wait_until
 from harness.sabotage import falsify_history, flip_in_files, is_tail_recorded
 from remedies.deployment import NODE, Advice, Deployment
 
@@ -120,6 +120,14 @@ def removed_member(cluster):
     cluster.shell(f"graftd client members remove {member.name}")
     member.wait_exit()
     return Advice(member)
+
+
+def removed_majority(cluster):
+    first, *removed = cluster.form()
+    for member in removed:
+        cluster.shell(f"graftd client -endpoints {first.client_address} members remove {member.name}")
+        member.wait_exit()
+    return Advice(removed[0])
 
 
 def removed_member_with_peers(cluster):
@@ -343,6 +351,23 @@ def joins_another_cluster(cluster):
     return Advice(stranger.boot(*cluster.join_flags(first)))
 
 
+def split_cluster(cluster):
+    """Each member has run alone, and has writes that the other lacks."""
+    for member in cluster.plan(2):
+        boot_alone(member).write()
+    for member in cluster.members:
+        member.boot(cluster.list_flag()).header()
+    return Advice(cluster.members[0])
+
+
+def grown_while_the_only_member_is_down(cluster):
+    cluster.form(1)[0].halt()
+    for member in cluster.plan(2)[1:]:
+        member.usual_flags.append(cluster.list_flag())
+        member.boot()
+    return Advice(cluster.members[1])
+
+
 def restored_alone_at_its_address(cluster):
     member = cluster.form()[2]
     cluster.backup = member.save()
@@ -377,6 +402,29 @@ def copied_member(cluster):
     copy.name, copy.directory = original.name, original.kept_copy
     copy.settings["initial-cluster"] = original.settings["initial-cluster"].replace(original.peer_url, copy.peer_url)
     return Advice(copy.boot())
+
+
+def copied_cluster(cluster):
+    originals = cluster.form()
+    cluster.members.clear()
+    copies = cluster.plan(3)
+    for original, copy in zip(originals, copies):
+        keep_copy(original)
+        copy.name, copy.directory = original.name, original.kept_copy
+    originals[0].write()
+    for copy in copies:
+        copy.usual_flags.append(cluster.list_flag())
+        copy.boot()
+    cluster.members += originals
+    return Advice(copies[0])
+
+
+def address_leads_nowhere(cluster):
+    """The member advertises its registered address, but nothing forwards that to its listener yet."""
+    member = cluster.form()[2]
+    member.hidden_port = Ports.allocate()
+    flag = "-listen-peer=" if cluster.mode == NODE else "--listen-peer-urls=http://"
+    return Advice(member.boot(f"{flag}127.0.0.1:{member.hidden_port}"))
 
 
 def moved_etcd_member(cluster):
@@ -472,6 +520,7 @@ def returns_after_a_force(cluster):
     cluster.stop()
     first.boot(cluster.force_flag).header()
     first.boot().header()
+    third.boot().wait_exit()
     return Advice(second.boot())
 
 
@@ -701,6 +750,13 @@ def converted(cluster):
     member = stopped_etcd(cluster)
     cluster.at_risk = member.boot().write()
     return Advice(member)
+
+
+def converted_cluster(cluster):
+    cluster.form_etcd()
+    cluster.stop()
+    cluster.boot()
+    return Advice(cluster.write_to_all()[0])
 
 
 def converted_with_wal_dir(cluster):

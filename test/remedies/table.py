@@ -9,9 +9,13 @@ from remedies.deployment import DROP_IN, NODE
 
 
 class Row:
-    """`message` has words that identify a string literal. For a text of several literals, " ... " separates them."""
+    """`message` has words that identify a string literal. For a text of several literals, " ... " separates them.
 
-    def __init__(self, message, situation, *alternatives, only=None):
+    `printers` is the number of members that log the message. They follow it one by one, and in another test at once.
+    """
+
+    def __init__(self, message, situation, *alternatives, only=None, printers=1):
+        self.printers = printers
         self.message = message
         self.situation = situation
         self.alternatives = alternatives
@@ -23,6 +27,7 @@ REMEDIES = [
     Row("but this directory does not have its data ... if this member is listed", when.wiped_member, do.replace_member,
         do.put_directory_back, only=DROP_IN),
     Row("and is exiting; to rejoin ... move {} aside{}", when.removed_member, do.replace_member),
+    Row("and is exiting; to rejoin ... keep what you move aside", when.removed_majority, do.replace_member, printers=2),
     Row("or its usual -peers", when.removed_member_with_peers, do.replace_member, only=NODE),
     Row("Start the member again, or remove it", when.in_status(when.stopped_member), do.start_again, do.remove_member,
         only=DROP_IN),
@@ -43,21 +48,27 @@ REMEDIES = [
     Row("start the missing voters; if that", when.two_members_differ, do.keep_this_state, do.force_this_state),
     Row("to continue without those writes", when.only_member_lost_a_write, do.force_without_the_tail),
     Row("or delete this file", when.damaged_incarnations, do.put_directory_back, do.delete_damaged_file, only=NODE),
-    Row("is an old copy from when", when.copy_from_when_it_was_alone, do.replace_member),
+    Row("is an old copy from when", when.copy_from_when_it_was_alone, do.replace_and_keep_directory),
     Row("the cluster lacks writes that are committed", when.majority_rolled_back, do.replace_and_lose_its_writes,
         do.export_lost_writes),
     Row("`graftd export` saves the lost writes", when.majority_rolled_back_while_the_other_was_stopped,
         do.export_lost_writes),
     Row("has accepted writes or has other members", when.wiped_founder_took_writes, do.replace_and_lose_its_writes,
         do.keep_both_clusters),
-    Row("where it stays; to move this node", when.joins_another_cluster, do.replace_member),
-    Row("these are separate clusters", when.restored_alone_at_its_address, do.replace_member, do.stop_other_cluster,
-        do.give_stranger_another_address),
+    Row("where it stays", when.joins_another_cluster, do.correct_address),
+    Row("where it stays", when.split_cluster, do.merge_clusters),
+    Row("Keep all data directories", when.in_status(when.split_cluster), do.merge_clusters, only=NODE),
+    Row("a member that does not answer may have data", when.grown_while_the_only_member_is_down,
+        do.start_with_the_same_list, only=NODE),
+    Row("these are separate clusters", when.restored_alone_at_its_address, do.replace_named_member,
+        do.stop_other_cluster, do.give_stranger_another_address),
 
     # A directory is at another address.
     Row("only if the member has moved", when.moved_member, do.declare_move),
-    Row("only if the member has moved", when.moved_cluster, do.declare_every_move),
+    Row("only if the member has moved", when.moved_cluster, do.declare_move, printers=3),
     Row("to move that member here", when.copied_member, do.move_member_here, do.add_under_another_name),
+    Row("to move that member here", when.copied_cluster, do.move_member_here, printers=3),
+    Row("does not lead to this node yet", when.address_leads_nowhere, do.repair_route),
     Row("under etcd first", when.moved_etcd_member, do.update_address_on_etcd, only=DROP_IN),
 
     # The quorum is lost, or a force has gone wrong.
@@ -66,7 +77,7 @@ REMEDIES = [
     Row("cannot be replaced while", when.wiped_member_without_a_quorum, do.force_named_member, only=DROP_IN),
     Row("it has no leader or cannot add a member", when.gave_up_joining, do.start_again, do.force_named_member,
         only=NODE),
-    Row("no quorum with intact data remains", when.no_intact_quorum, do.start_again, do.force_this_member),
+    Row("no quorum with intact data remains", when.no_intact_quorum, do.start_again, do.force_one_member),
     Row("will not create an empty cluster", when.store_lost, do.start_others_and_replace),
     Row("will not create an empty cluster", when.only_store_lost, do.restore_backup, do.start_without_data),
     Row("has served no client yet", when.creator_lost, do.start_again, do.start_over, only=DROP_IN),
@@ -75,8 +86,9 @@ REMEDIES = [
     Row("move the other members' data directories aside", when.forced, do.finish_force, only=NODE),
     Row("starting each before the next", when.forced, do.finish_force, only=DROP_IN),
     Row("on the one node that you force", when.forced_with_join, do.force_without_join, only=NODE),
-    Row("which has already replaced", when.forced_twice, do.replace_member, do.go_back_to_this_copy),
-    Row("which was forced from", when.returns_after_a_force, do.replace_members_left_behind, do.take_force_back),
+    Row("which has already replaced", when.forced_twice, do.replace_and_keep_directory, do.go_back_to_this_copy),
+    Row("which was forced from", when.returns_after_a_force, do.replace_and_keep_directory, do.take_force_back,
+        printers=2),
     Row("remove {force} from the configuration", when.force_flag_left_in_place, do.remove_flag),
     Row("was applied at an earlier start", when.quorum_lost_with_force_flag_in_place, do.confirm_force),
     Row("use {force} on {peer} instead", when.lagging_with_force_flag_in_place, do.force_named_member),
@@ -134,6 +146,8 @@ REMEDIES = [
     Row("replace this member there", when.etcd_database_damaged, do.start_etcd_and_replace, only=DROP_IN),
     Row("has another log; move", when.etcd_restored_beside_its_old_log, do.restore_with_wal_directory, only=DROP_IN),
     Row("once all members serve and you have a backup", when.converted, do.delete_etcd_files, only=DROP_IN),
+    Row("once all members serve and you have a backup", when.converted_cluster, do.delete_etcd_files, only=DROP_IN,
+        printers=3),
     Row("graftd only reads etcd's log there ... before you restore a snapshot for etcd", when.converted_with_wal_dir,
         do.delete_log_and_move_back, only=DROP_IN),
     Row("the data of both etcd and graftd", when.data_of_both, do.move_file_out, do.keep_etcd_data, only=DROP_IN),
@@ -153,9 +167,9 @@ REMEDIES = [
     Row("choose the member to keep", when.in_check(when.two_running_etcd_members_differ),
         do.replace_named_member_on_etcd, only=DROP_IN),
     Row("without voters that are lost", when.swap_with_a_dead_voter, do.start_again, do.abandon_members,
-        do.go_back_to_etcd, only=DROP_IN),
+        do.go_back_to_etcd, only=DROP_IN, printers=2),
     Row("without voters that are lost ... mv -T", when.converter_lost_early, do.start_again, do.abandon_members,
-        do.go_back_to_etcd, only=DROP_IN),
+        do.go_back_to_etcd, only=DROP_IN, printers=2),
     Row("graftd has not served from", when.in_export(when.converter_lost_early), do.go_back_to_etcd, only=DROP_IN),
     Row("graftd has not served from", when.in_export(when.member_lost_during_the_conversion), do.export_another_member,
         only=DROP_IN),
@@ -167,7 +181,7 @@ REMEDIES = [
         only=DROP_IN),
     Row("still runs etcd, and may have writes", when.swap_forced_beside_etcd, do.swap_the_other_and_force,
         do.stop_etcd_and_force, do.force_and_lose_writes, only=DROP_IN),
-    Row("differs from that of the majority", when.odd_etcd_member, do.abandon_members, only=DROP_IN),
+    Row("differs from that of the majority", when.odd_etcd_member, do.abandon_members, only=DROP_IN, printers=3),
     Row("no majority shows which is right", when.two_etcd_members_differ, do.abandon_all_others, only=DROP_IN),
     Row("no majority shows which is right", when.swap_forced_on_a_differing_member, do.abandon_all_others,
         only=DROP_IN),
@@ -178,7 +192,7 @@ REMEDIES = [
         only=DROP_IN),
     Row("has etcd's data and this node has none", when.etcd_member_without_its_volume, do.put_directory_back,
         do.remove_on_etcd, only=DROP_IN),
-    Row("a mixture of restored and live ones", when.etcd_partly_restored, do.restore_backup, do.put_directory_back,
+    Row("a mixture of restored and live ones", when.etcd_partly_restored, do.restore_backup, do.restore_on_none,
         only=DROP_IN),
 ]
 

@@ -273,6 +273,7 @@ class RuleEvaluation {
   }
 
   std::vector<RuleMatch> run() && {
+    check_split();
     if (check_clusters()) {
       return std::move(matches_);  // The other rules compare the members of one cluster.
     }
@@ -1350,6 +1351,28 @@ class RuleEvaluation {
              "Features of the newer version may be unavailable until all members run it.",
          .advice = "Complete the rolling upgrade.",
          .sample = versions});
+  }
+
+  void check_split() {
+    MembersByValue observers;
+    for (const auto& [id, report] : current_) {
+      if (!report->foreign_peers.empty()) {
+        observers[report->foreign_peers].insert(id);
+      }
+    }
+    for (const auto& [addresses, members] : observers) {
+      add({.cause = CauseCode::cluster_id_mismatch,
+           .severity = Severity::critical,
+           .members = {members.begin(), members.end()},
+           .subject = addresses,
+           .explanation = fmt::format(
+               "Another cluster runs among the peers of {}, at {}.", list_text(members), addresses),
+           .consequence = "A client that reaches both clusters sees data come and go. Each cluster "
+                          "may have the only copy of some writes.",
+           .advice =
+               "Keep all data directories. If the address is a mistake, correct it. Otherwise "
+               "back up both clusters, and merge them as the disaster recovery guide describes."});
+    }
   }
 
   // Returns true if the reports come from more than one cluster.

@@ -461,7 +461,10 @@ Verdict judge(const std::vector<MemberReport>& reports, std::int64_t now_us) {
     }
     return verdict;
   }
-  if (std::ranges::count(verdict.findings, CauseCode::cluster_id_mismatch, &Finding::cause) > 0) {
+  if (std::ranges::any_of(reports, [&](const MemberReport& report) {
+        return is_current(report, now_us) && !report.is_public &&
+               report.cluster != testimony.witness().cluster;
+      })) {
     verdict.level = Level::bad;
     verdict.headline = {"These members belong to different clusters.",
                         "They do not share their keys."};
@@ -488,6 +491,9 @@ Verdict judge(const std::vector<MemberReport>& reports, std::int64_t now_us) {
         std::ranges::count(verdict.findings, Severity::critical, &Finding::severity) > 0;
   } else if (find_lost_quorum(verdict) != nullptr ||
              (verdict.writes != Writes::unknown && !is_ordinary_election(verdict, testimony))) {
+    verdict.level = Level::bad;
+  }
+  if (std::ranges::count(verdict.findings, CauseCode::cluster_id_mismatch, &Finding::cause) > 0) {
     verdict.level = Level::bad;
   }
   return verdict;

@@ -35,6 +35,7 @@ struct Facts {
   bool has_peer_leader;
   bool holds_source;
   bool is_convertible;
+  bool is_own_address;
 };
 
 // The detail can refer to the values in explain(). For a removal, it is only the reason.
@@ -51,7 +52,7 @@ constexpr std::string_view removal = "this node was removed from the cluster";
 constexpr std::string_view already_forced =
     "{peer} runs cluster {other}, which has already replaced {cluster} by force, so this directory "
     "is out of date; {replace}, or stop that cluster to go back to this copy and lose the later "
-    "writes";
+    "writes; {keep}";
 constexpr std::string_view lost_store =
     "{directory} belonged to a cluster but does not have its data, so this node will not create an "
     "empty cluster; start the other members and {replace}; if none has the data, move the "
@@ -68,7 +69,8 @@ constexpr Text texts[] = {
      &Facts::always,
      refusal,
      "this data directory is a copy of the directory of {name}, which is running at {address}; to "
-     "move that member here, stop it for good, and start this node with {moved_from}={address}; to "
+     "move that member here, stop it for good, copy its directory again because this copy lacks "
+     "the latest writes, and start this node with {moved_from}={address}; to "
      "add a member, use an empty directory and another name",
      exit_rejected},
     {Rule::unreached,
@@ -77,6 +79,12 @@ constexpr Text texts[] = {
      "etcd has registered {name} at {address}, where this node cannot be reached{failures}; it may "
      "run on a copy, so it takes no part; if the member has moved, run `etcdctl member update` "
      "under etcd first; {undo}"},
+    {Rule::unreached,
+     &Facts::is_own_address,
+     misplaced,
+     "{address} does not lead to this node yet{failures}, so it waits, because it could be a copy; "
+     "check DNS and the firewall; under Kubernetes, a cached DNS answer expires within about 30 s, "
+     "and the headless Service needs publishNotReadyAddresses: true"},
     {Rule::unreached,
      &Facts::always,
      misplaced,
@@ -99,6 +107,12 @@ constexpr Text texts[] = {
      "waiting for a majority of the initial members",
      "{errors}; start the other members, which the backup may name instead of {list}; to restore "
      "to fewer members, restore with -initial-cluster, or start exactly one with {force}"},
+    {Rule::await_majority,
+     &Facts::has_members,
+     "waiting for all initial members",
+     "waiting for {members}{failures}; a member that does not answer may have data, so an empty "
+     "cluster is created only when all members in {list} have none; start them with the same "
+     "{list} and TLS settings"},
     {Rule::await_majority,
      &Facts::always,
      "waiting for a majority of the initial members",
@@ -259,7 +273,7 @@ constexpr Text texts[] = {
      refusal,
      "{directory} has etcd's data, but {peer} at {address} runs cluster {other}, which was not "
      "converted from it, or has no place for this member; if that cluster is the right one, "
-     "{replace}; otherwise stop that cluster, and lose its writes",
+     "{replace}; otherwise stop that cluster, and lose its writes; {keep}",
      exit_rejected},
     {Rule::nothing_to_force,
      &Facts::always,
@@ -301,7 +315,7 @@ constexpr Text texts[] = {
      &Facts::always,
      refusal,
      "{directory} is an old copy from when {name} was the only voter, but {peer} at {address} has "
-     "a later membership; {replace}",
+     "a later membership; {replace}; {keep}",
      exit_rejected},
     {Rule::evicted, &Facts::wants_force, refusal, already_forced, exit_rejected},
     {Rule::evicted, &Facts::always, removal, "{peer} has replaced that cluster with {force}"},
@@ -310,7 +324,7 @@ constexpr Text texts[] = {
      &Facts::always,
      "another cluster has replaced this one by force",
      "{peer} at {address} runs cluster {other}, which was forced from {cluster}; if that was a "
-     "mistake, stop it and start this node again; otherwise {replace}",
+     "mistake, stop it and start this node again; otherwise {replace}; {keep}",
      exit_rejected},
     {Rule::removed,
      &Facts::is_name_taken,
@@ -339,7 +353,7 @@ constexpr Text texts[] = {
      "this node is a member of an older cluster but has bootstrapped a new one",
      "{peer} lists this node in cluster {other}, but the new cluster {cluster} has accepted writes "
      "or has other members; to rejoin the older cluster without those writes, {replace}; to keep "
-     "both clusters, start once with {force}",
+     "both clusters, start once with {force}; {keep}",
      exit_rejected},
     {Rule::stalled,
      &Facts::holds_source,
@@ -351,12 +365,14 @@ constexpr Text texts[] = {
      "waiting for a majority of the initial members",
      "cluster {cluster} has served no client yet; start the other members in {list}; if they are "
      "lost or in another such cluster, stop all nodes, move their directories aside and start them "
-     "again"},
+     "again; {keep}"},
     {Rule::foreign_endpoint,
      &Facts::always,
      "peer address belongs to another cluster",
-     "{address} belongs to cluster {other}, {name} to cluster {cluster}, where it stays; to move "
-     "this node there without its data, {replace}"},
+     "{address} belongs to cluster {other}, {name} to cluster {cluster}, where it stays; each "
+     "may have the only copy of some writes, so keep all data directories; if the address is a "
+     "mistake, correct it; otherwise back up both clusters, and merge them as the disaster "
+     "recovery guide describes"},
 };
 
 std::ptrdiff_t count_etcd_voters(const std::optional<formation::EtcdLog>& log) {
@@ -390,7 +406,8 @@ Explanation template_for(const formation::Decision& decision,
           count_etcd_voters(decision.evidence.etcd ? decision.evidence.etcd : view.etcd),
       .has_peer_leader = decision.evidence.is_current,
       .holds_source = record.lineage.backup_id != 0 && view.has_data,
-      .is_convertible = view.etcd && view.etcd->is_convertible};
+      .is_convertible = view.etcd && view.etcd->is_convertible,
+      .is_own_address = decision.evidence.endpoint.address == to_string(options.raft_advertised)};
   const Text* text = std::ranges::find_if(
       texts, [&](const Text& row) { return row.rule == decision.rule && facts.*row.condition; });
   if (text == std::end(texts)) {
@@ -406,7 +423,7 @@ Explanation template_for(const formation::Decision& decision,
   const int exit_code = facts.has_join_flag && !view.is_running ? exit_rejected : 0;
   return {message,
           "{name} was removed from cluster {cluster} (" + std::string(text->detail) +
-              "), and is exiting; to rejoin, {replace}",
+              "), and is exiting; to rejoin, {replace}; {keep}",
           exit_code};
 }
 
@@ -467,6 +484,8 @@ Explanation explain(const formation::Decision& decision,
                "start the other members of its cluster or, if they are permanently lost, restart "
                "that node with " +
                    force),
+      fmt::arg("keep",
+               "keep what you move aside, because it may have the only copy of some writes"),
       fmt::arg("replace", fmt::format("move {} aside{}", options.data_directory, rejoin_steps)));
   return explanation;
 }

@@ -128,7 +128,10 @@ void LocalMember::decide(const SurveyResult& survey) {
     peers_.close();  // No node should join the cluster that this one may leave.
     shutdown_.stop_for_restart();
   } else if (!explanation.message.empty()) {
-    logging::log_persistent_warning(explanation.message, {{"detail", explanation.detail}});
+    logging::log_persistent_warning(
+        {.text = explanation.message,
+         .fields = {{"detail", explanation.detail}},
+         .is_explained = decision.rule == formation::Rule::foreign_endpoint});
   }
 }
 

@@ -9,6 +9,7 @@
 #include "core/replica/replica.hpp"
 #include "net/peers/network_thread.hpp"
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -55,6 +56,8 @@ class LocalMember {
   }
 
   void on_link_rejected();
+
+  std::set<std::string> foreign_peers() const { return formation_.machine().foreign_peers(); }
 
   // Answers a formation::Query from another node. Does not respond if it is malformed.
   void on_query(const peers::Query& encoded, const peers::QueryResponder& respond);

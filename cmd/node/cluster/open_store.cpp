@@ -527,7 +527,8 @@ class Opener {
          {"not_compared", survey_errors},
          {"hint",
           fmt::format(
-              "move the other members' data directories aside and {}; remove {}",
+              "move the other members' data directories aside and {}; keep those directories, "
+              "which may have the only copy of some writes; remove {}",
               options_.policy.joins_freely
                   ? "start them with -join " + to_string(options_.http_advertised)
                   : "add them again with `etcdctl member add`, starting each before the next",

@@ -70,6 +70,7 @@ void add_etcd_storage(metrics::TextWriter& out, const MetricsInput& input) {
             size);
   out.gauge("etcd_debugging_mvcc_keys_total", "Number of keys in the store.", status.keys);
   out.counter("etcd_mvcc_put_total", "Puts that this member has applied.", input.puts);
+  out.counter("etcd_mvcc_delete_total", "Keys that this member has deleted.", input.deletes);
   out.counter("etcd_debugging_mvcc_db_compaction_keys_total",
               "Versions of keys that compaction has freed.",
               input.freed_versions);

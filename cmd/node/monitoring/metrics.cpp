@@ -84,6 +84,9 @@ void add_members(metrics::TextWriter& out, const MetricsInput& input) {
         });
     out.sample({{"role", name}}, static_cast<std::uint64_t>(count));
   }
+  out.gauge("graftd_foreign_peers",
+            "Addresses of peers at which another cluster answers.",
+            input.foreign_peers);
   const bool is_leader = input.status.role == RaftRole::leader;
   const auto sample_each_peer = [&](auto value) {
     for (const kv::MemberStatus& member : members) {

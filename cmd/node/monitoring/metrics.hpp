@@ -45,8 +45,10 @@ struct MetricsInput {
   std::uint64_t free_bytes = 0;          // Free space on the file system of the data directory.
   std::uint64_t pending_writes = 0;
   std::uint64_t puts = 0;  // See kv::History.
+  std::uint64_t deletes = 0;
   std::uint64_t freed_versions = 0;
   std::uint64_t slow_applies = 0;
+  std::uint64_t foreign_peers = 0;
   std::map<std::string, std::uint64_t> client_errors{};  // By net::ClientError::code.
   net::Histogram::Snapshot etcd_log_writes{};            // log_write_latencies with etcd's buckets.
   std::vector<grpc::MethodStats> calls{};                // In the order of etcd::all_methods().

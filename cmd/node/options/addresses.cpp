@@ -56,13 +56,23 @@ void require_loopback_addresses(const Options& options) {
   }
 }
 
+// Completes ":PORT" or "SCHEME://:PORT" with the default host.
+std::string with_listen_host(std::string address, const Options& options) {
+  const std::size_t scheme_end = address.find("://");
+  const std::size_t host_start = scheme_end == std::string::npos ? 0 : scheme_end + 3;
+  if (address.rfind(':') == host_start) {
+    address.insert(host_start, options.loopback_only ? cli::loopback_address : "[::]");
+  }
+  return address;
+}
+
 std::vector<net::ListenAddress> parse_listen_flag(std::string_view flag,
                                                   const std::string& text,
                                                   const Options& options) {
   std::vector<net::ListenAddress> addresses;
   for (const std::string& item : cli::split_list(text)) {
-    const net::ListenAddress& listen =
-        addresses.emplace_back(cli::parse_listen_address_flag(flag, item));
+    const net::ListenAddress& listen = addresses.emplace_back(
+        cli::parse_listen_address_flag(flag, with_listen_host(item, options)));
     if (options.loopback_only && listen.path.empty()) {
       cli::require_loopback(flag, listen.address);
     }
@@ -131,7 +141,7 @@ void set_advertised_peer_address(const std::string& raddr, Options& options) {
 
 void set_addresses(const AddressFlags& flags, Options& options) {
   const std::string default_listen_host =
-      options.loopback_only ? cli::loopback_address : cli::wildcard_address();
+      options.loopback_only ? cli::loopback_address : net::all_interfaces;
   set_listeners(flags, options);
   const HostPort client =
       flags.haddr.empty()

@@ -305,7 +305,7 @@ std::vector<Row> address_rows(Flags& flags, Options& options) {
       {"peers",
        text(flags.peers, "HOST:PORT,..."),
        "client addresses of all initial members, including this one, identical on every node; a "
-       "majority of them forms the cluster",
+       "new cluster needs all of them",
        "--initial-cluster",
        Setting::peers},
       {"join-timeout",

@@ -345,12 +345,13 @@ const char* listen_error_advice(int error) {
   if (error == EACCES) {
     return "ports below 1024 require privileges; choose another port";
   }
-  return "use an address of this machine, or 0.0.0.0 for all interfaces";
+  return "use an address of this machine, or [::] for all interfaces";
 }
 
 Finding check_port(const std::string& flag, const HostPort& endpoint) {
   const std::string address = to_string(endpoint);
-  const auto found = net::resolve_host(endpoint.host, endpoint.port, resolve_timeout);
+  const auto found =
+      net::resolve_host(net::host_to_bind(endpoint.host), endpoint.port, resolve_timeout);
   if (!found) {
     return {Severity::error,
             fmt::format("{}: {} cannot be resolved: {}", flag, address, found.error().message)};

@@ -34,7 +34,11 @@ constexpr Revision old_value_freed{1};
 bool History::add(KeyChange change, const Stamp& stamp) {
   ensure(change.revision > compacted_, "a new change is newer than the compacted revision");
   const bool is_first = starts_revision(change);
-  puts_ += change.deleted ? 0U : 1U;
+  if (change.deleted) {
+    ++deletes_;
+  } else {
+    ++puts_;
+  }
   ensure(insert(std::move(change), stamp), "the history contains the key's previous change");
   return is_first;
 }

@@ -110,9 +110,11 @@ class History {
   // Returns the number of changes, including compacted ones that are not freed yet.
   std::size_t size() const { return changes_.size(); }
 
-  // Return the number of puts that add() has recorded, and of the values and tombstones that
-  // discard_compacted() has freed. These statistics are not part of the replicated state.
+  // Return the number of puts and deletes that add() has recorded, and of the values and tombstones
+  // that discard_compacted() has freed. These statistics are not part of the replicated state.
   std::uint64_t puts() const { return puts_; }
+
+  std::uint64_t deletes() const { return deletes_; }
 
   std::uint64_t freed_versions() const { return freed_versions_; }
 
@@ -210,6 +212,7 @@ class History {
   Revision retained_;
   std::uint64_t bytes_ = 0;
   std::uint64_t puts_ = 0;
+  std::uint64_t deletes_ = 0;
   std::uint64_t freed_versions_ = 0;
 };
 

@@ -63,9 +63,9 @@ TEST_CASE("the listen and advertised addresses are derived from -haddr and -radd
   CHECK(options.raft_listen.at(0).address == HostPort{"127.0.0.1", 2});
   options = parse_args({"-id", "a", "-insecure", "-raddr", "node0", "d"});
   CHECK(options.raft_advertised == HostPort{"node0", 12000});
-  CHECK(options.raft_listen.at(0).address == HostPort{"0.0.0.0", 12000});
+  CHECK(options.raft_listen.at(0).address == HostPort{"::", 12000});
   CHECK(options.http_advertised == HostPort{"node0", 11000});
-  CHECK(options.http_listen.at(0).address == HostPort{"0.0.0.0", 11000});
+  CHECK(options.http_listen.at(0).address == HostPort{"::", 11000});
 }
 
 TEST_CASE("a node stays on loopback unless the network is trusted") {

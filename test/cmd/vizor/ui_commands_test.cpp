@@ -37,7 +37,7 @@ TEST_CASE("vizor stays on loopback unless the network is trusted") {
   CHECK(parse_vizor_args({"-addr", ":1"}).server.host == "127.0.0.1");
   CHECK(usage_error({"-addr", "0.0.0.0"})
             .starts_with("-addr: 0.0.0.0:8090 is not a loopback address"));
-  CHECK(parse_vizor_args({"-insecure"}).server.host == "0.0.0.0");
+  CHECK(parse_vizor_args({"-insecure"}).server.host == "::");
 }
 
 TEST_CASE("web UI commands require -allow-chaos and a loopback address") {

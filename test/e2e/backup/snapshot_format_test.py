@@ -269,12 +269,17 @@ class Etcdutl(SnapshotTestCase):
             self.assertEqual((own["revision"], own["totalKey"]), (3, 2))
             # Before 3.6, etcd counts the rows of all buckets as keys. Since then, it appends its storage version.
             self.assertEqual({**real, "totalKey": 2, "version": ""}, {**own, "version": ""})
+            self.assertEqual(own["version"], real.get("version") or "3.7.0")
             for flags in ((), ("-w", "fields"), ("-w", "table")):
                 with self.subTest(flags):
                     own_words, real_words = ([word.rstrip(",") for word in output.split() if word[0] not in borders]
                                              for output in status(snapshot, *flags))
                     real_words = ["2" if word == str(real["totalKey"]) else word for word in real_words]
                     real_words = [word for word in real_words if word not in ("VERSION", real.get("version"))]
+                    self.assertEqual(own_words.pop(), own["version"])
+                    own_words = [word for word in own_words if word != "VERSION"]
+                    if "fields" in flags:
+                        self.assertEqual([own_words.pop(), own_words.pop()], [":", '"Version"'])
                     self.assertEqual(own_words, real_words[:len(own_words)])
                     self.assertIn("3", own_words)
 

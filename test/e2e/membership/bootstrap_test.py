@@ -216,15 +216,21 @@ class StaticBootstrap(unittest.TestCase):
             cluster.wait_voters(3)
             self.assertEqual(len({node.status()["cluster"] for node in nodes}), 1)
 
-    def test_any_majority_forms_the_cluster_and_the_rest_joins_later(self):
+    def test_added_nodes_wait_for_the_silent_member_that_has_the_data(self):
         with Cluster(3) as cluster:
-            peers = http_addresses(cluster.nodes)
-            for node in cluster.nodes[1:]:
-                node.start("-peers", peers)
+            first, *added = cluster.nodes
+            first.start("-peers", http_addresses([first]))
             self.assertEqual(cluster.wait_leader().put("a", "1").status, 200)
-            cluster.nodes[0].start("-peers", peers)
+            first.terminate()
+            peers = http_addresses(cluster.nodes)
+            for node in added:
+                node.start("-peers", peers)
+            awaited = f"waiting for {http_addresses([first])} ("
+            wait_until("the warning", lambda: any(awaited in node.stderr() for node in added))
+            self.assertFalse(any(map(is_ready, added)))
+            first.start("-peers", peers)
             cluster.wait_voters(3)
-            self.assertEqual(cluster.nodes[0].get("a").json(), {"a": "1"})
+            self.assertEqual(added[0].get("a").json(), {"a": "1"})
 
     def test_M22_a_node_accepts_no_writes_before_a_majority_runs(self):
         """The node can therefore rejoin an existing cluster without losing an acknowledged write."""
@@ -241,7 +247,7 @@ class StaticBootstrap(unittest.TestCase):
             first, *others = cluster.nodes
             shutil.rmtree(first.directory)
             first.start("-peers", peers)
-            wait_until("the warning", lambda: "waiting for a majority" in first.stderr())
+            wait_until("the warning", lambda: "waiting for all initial members" in first.stderr())
             self.assertFalse(is_ready(first))
             rejected = first.put("vanish", "1")
             self.assertEqual((rejected.status, rejected.json()["error"]["retryable"]), (503, True))
@@ -280,7 +286,7 @@ class StaticBootstrap(unittest.TestCase):
     def test_a_restart_without_peers_stops_waiting_for_a_quorum(self):
         with Cluster(3) as cluster:
             first = cluster.nodes[0].start("-peers", http_addresses(cluster.nodes))
-            wait_until("the warning", lambda: "waiting for a majority" in first.stderr())
+            wait_until("the warning", lambda: "waiting for all initial members" in first.stderr())
             self.assertEqual(first.put("a", "1").status, 503)
             first.terminate()
             first.start()

@@ -285,3 +285,25 @@ class Listing(unittest.TestCase):
                 member.output("get", "any")  # After a linearizable read, the member has applied the addition.
                 self.assertRegex(run_client("-endpoints", member.client_url, "members").stdout.decode(),
                                  f"{number:x} +unstarted .* {absent.peer_url}")
+
+
+class StalePeerUrl(unittest.TestCase):
+    def restart_after_adding(self, *flags):
+        """Adds a member that never starts, and restarts the only voter away from its registered peer URL."""
+        cluster = self.enterContext(EtcdCluster(1))
+        member, = cluster.members
+        member.start().put(b"k", b"v")
+        member.output("member", "add", "absent", f"--peer-urls=http://127.0.0.1:{Ports.allocate()}", *flags)
+        member.terminate()
+        member.peer_url = f"http://127.0.0.1:{Ports.allocate()}"
+        return member.start()
+
+    def test_the_only_voter_serves_after_a_learner_has_failed_to_join(self):
+        member = self.restart_after_adding("--learner")
+        member.put(b"later")
+        self.assertEqual(value_on(member), "v")
+
+    def test_an_added_voter_still_makes_it_wait(self):
+        member = self.restart_after_adding()
+        member.wait_log("is not at its registered peer address")
+        self.assertFalse(member.is_ready())

@@ -285,7 +285,8 @@ class DuplicateIds(unittest.TestCase):
                 listen = peer_address(copy)
                 copy.raft_port = original.raft_port if keeps_flags else copy.raft_port
                 copy.start("-listen-peer", listen)
-                wait_until("the warning", lambda: f"-moved-from={peer_address(original)}" in copy.stderr())
+                advice = "check DNS" if keeps_flags else f"-moved-from={peer_address(original)}"
+                wait_until("the warning", lambda: advice in copy.stderr())
                 self.assertIsNone(copy.status())
                 original.start()
                 self.assertEqual(copy.process.wait(15), 4)

@@ -52,6 +52,7 @@ class Monitoring(unittest.TestCase):
             for command in ("put a 1", "put a 2", "del a", "put b 1", "compact 5"):
                 member.output(*command.split())
             self.assertEqual(total(member, "etcd_mvcc_put_total"), 3)
+            self.assertEqual(total(member, "etcd_mvcc_delete_total"), 1)
             wait_until("the compaction", lambda: total(member, "etcd_debugging_mvcc_db_compaction_keys_total") == 3)
             # Only work that needs several steps of the replica takes any time on its clock.
             puts = [{"request_put": {"key": f"{number:08}"}} for number in range(20_000)]

@@ -9,6 +9,7 @@ import json
 import os
 import pathlib
 import random
+import re
 import signal
 import subprocess
 import time
@@ -38,6 +39,36 @@ class Observers(TroubleCase):
         status = run_client("-endpoints", endpoints, "status")
         self.assertEqual(status.returncode, 1)
         self.assertIn(b"These members belong to different clusters.", status.stdout)
+
+    def test_both_sides_report_a_split_for_as_long_as_it_lasts(self):
+        sides = [self.enterContext(Cluster(1)).start() for _ in range(2)]
+        first, second = (side.nodes[0] for side in sides)
+        peers = ",".join(side.endpoints() for side in sides)
+
+        def foreign_peers(node):
+            return int(re.search(rb"\ngraftd_foreign_peers (\d+)", request(node.http_port, "GET", "/metrics").body)[1])
+
+        for side in sides:
+            side.wait_leader().terminate()
+        for side in sides:
+            side.nodes[0].start("-peers", peers)
+            side.wait_leader()
+            time.sleep(3)  # The first member has finished the surveys of its start when the second appears.
+        vizors = [self.enterContext(Vizor(side.directory, "serve", "-nodes", side.endpoints())) for side in sides]
+        for vizor in vizors:
+            wait_until("the headline", lambda: "has a peer in another cluster" in headline(vizor))
+        for _ in range(20):  # A member forgets an answer after 15 s.
+            self.assertEqual([foreign_peers(first), foreign_peers(second)], [1, 1])
+            time.sleep(1)
+        for self.cluster, other in zip(sides, reversed(sides)):
+            findings = self.expect("cluster-id-mismatch", self.cluster.nodes[0], other.endpoints())
+            self.assertEqual(findings["cluster-id-mismatch"]["severity"], "critical")
+            self.assertNotIn("repeated-warning", findings)
+            self.assertEqual(self.cluster.client("status").returncode, 1)
+        second.terminate()
+        wait_until("the end of the split", lambda: "another cluster" not in headline(vizors[0]), 40, 0.5)
+        self.assertEqual(foreign_peers(first), 0)
+        self.assertEqual(sides[0].client("status").returncode, 0)
 
     def test_a_survivor_reports_that_it_has_no_quorum(self):
         self.start()

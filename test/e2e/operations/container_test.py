@@ -34,7 +34,7 @@ class Health(unittest.TestCase):
         for flags, address in (([], "127.0.0.1:11000"),
                                (["-haddr", "0.0.0.0:8000"], "127.0.0.1:8000"),
                                (["--haddr=10.0.0.1:81"], "10.0.0.1:81"),
-                               (["-haddr=[::]:82"], "[::1]:82"),
+                               (["-haddr=[::]:82"], "127.0.0.1:82"),
                                (["-haddr", "[::1]"], "[::1]:11000"),
                                (["-haddr", "node0"], "node0:11000")):
             url = self.probed_url("graftd", "node", "-id", "node0", *flags, "/data")

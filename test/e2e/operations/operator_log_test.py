@@ -2,11 +2,13 @@
 
 import json
 import os
+import subprocess
+import time
 import unittest
 
 import pytest
 
-from harness import Cluster, wait_until
+from harness import Cluster, in_own_network, wait_until
 
 SECONDS = 6
 
@@ -35,6 +37,23 @@ class OperatorLog(unittest.TestCase):
                 self.assertLess(len(lines(node)), 20, node.stderr())
                 self.assertEqual(os.path.getsize(node.log_path("out")), 0)
             self.assertEqual(leader.terminate(), 0)
+
+    @in_own_network
+    def test_a_member_that_its_peers_cannot_dial_does_not_call_them_unreachable(self):
+        with Cluster(3) as cluster:
+            cluster.start()
+            leader = cluster.wait_leader()
+            node, other = (node for node in cluster.nodes if node is not leader)
+            node.terminate()
+            # Only the node itself, known by its group, reaches its address, as if the others had cached an old one.
+            subprocess.run(["nft", "add table ip test; add chain ip test out { type filter hook output priority 0; }; "
+                            f"add rule ip test out tcp dport {node.raft_port} meta skgid != 7 drop"], check=True)
+            node.start(group=7)
+            node.wait_log("following leader")
+            time.sleep(7)  # The warning is due after 5 s.
+            self.assertNotIn("cannot connect to peer", node.last_log())
+            other.kill()
+            node.wait_log(f"lost connection to peer peer={other.id} ")
 
     def test_elections_peer_failures_and_membership_changes_are_logged(self):
         with Cluster(3) as cluster:

@@ -209,7 +209,6 @@ TEST_CASE_FIXTURE(SmallBudget, "an administrator gets in when all users hold equ
 
 TEST_CASE_FIXTURE(SmallBudget, "an address is an IPv4 address or an IPv6 /64") {
   CHECK(connect("", "[2001:db8:0:1:aaaa:b:c:d]").account->address() == "2001:db8:0:1::/64");
-  CHECK(connect("", "[::ffff:10.1.2.3]").account->address() == "10.1.2.3");
   CHECK(connect("", "10.1.2.3").account->address() == "10.1.2.3");
 }
 

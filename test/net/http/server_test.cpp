@@ -319,7 +319,7 @@ TEST_CASE("listening on a non-local or invalid address fails") {
   Server server(loop, {}, [](Request, Responder) {});
   CHECK_THROWS_WITH(server.listen("192.0.2.1", 1234),
                     "cannot listen on 192.0.2.1:1234: this machine has no such address; use a "
-                    "local address, or 0.0.0.0 for all interfaces");
+                    "local address, or [::] for all interfaces");
   CHECK_THROWS_AS(server.listen("no such name", 1234), std::runtime_error);
   server.listen("::1", 0);
   CHECK(server.port() != 0);

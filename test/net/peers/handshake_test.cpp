@@ -147,7 +147,7 @@ TEST_CASE("M15: the reason for rejecting a hello names both sides") {
       "node1 belongs to cluster B, but node0 to cluster A; these are separate clusters: if one was "
       "restored or forced, stop the members of the other; if node0 only reuses a member's address, "
       "give it another one; if it has lost its data, remove that member, move its data directory "
-      "aside and add it again");
+      "aside and add it again; keep that directory, which may have the only copy of some writes");
   CHECK(hello_result(other_cluster, {"node2"}) ==
         "node1 belongs to cluster B, but node0 to cluster A; check the addresses");
   CHECK(hello_result(node1, {"node2"}) == "node1 expected node2, but found node0 at its address");

@@ -282,7 +282,7 @@ TEST_CASE("M17: a member that has moved is reached over the connection that it o
   REQUIRE(run_until(loop, [&] { return moved->received.size() == 1; }));
   // Once the configuration has the new address, node0 dials node1.
   connect_all({&a, moved.get()});
-  REQUIRE(run_until(loop, [&] { return moved->saw_link_event("node0 up"); }));
+  REQUIRE(run_until(loop, [&] { return moved->count_link_events("node0 up") == 2; }));
   a.send(node_id(1), 2);
   REQUIRE(run_until(loop, [&] { return moved->received.size() == 2; }));
 }
@@ -305,13 +305,13 @@ TEST_CASE(
   SUBCASE("the peer has sent on a connection that it accepted") {
     a->send(node_id(1), 1);
     REQUIRE(run_until(loop, [&] { return moved->received.size() == 1; }));
-    CHECK_FALSE(moved->saw_link_event("node0 up"));
+    CHECK(moved->count_link_events("node0 up") == 1);
   }
   SUBCASE("the peer has since opened its own connection") {
     a->send(node_id(1), 1);
     REQUIRE(run_until(loop, [&] { return moved->received.size() == 1; }));
     connect_all({a.get(), moved.get()});
-    REQUIRE(run_until(loop, [&] { return moved->saw_link_event("node0 up"); }));
+    REQUIRE(run_until(loop, [&] { return moved->count_link_events("node0 up") == 2; }));
   }
   SUBCASE("the peer has sent on an accepted connection and was then removed") {
     a->send(node_id(1), 1);

@@ -139,6 +139,9 @@ class Episodes {
 
   void form() {
     world_.trace(fmt::format("style {}", static_cast<int>(operator_.style)));
+    if (operator_.style == Style::peers && rng_.chance(250'000)) {
+      return grow_list();
+    }
     if (operator_.style != Style::join && rng_.chance(300'000)) {
       world_.history.lists_disagree = true;
       make_lists_stale();
@@ -157,7 +160,9 @@ class Episodes {
       return start_copy_from_when_alone();
     }
     std::vector<Machine*> majority = operator_.style == Style::join ? members_ : shuffled();
-    majority.resize(rng_.between(members_.size() / 2 + 1, members_.size()));
+    if (operator_.style != Style::peers) {
+      majority.resize(rng_.between(members_.size() / 2 + 1, members_.size()));
+    }
     operator_.run_with_faults(majority);
     operator_.run_until("a connected majority comes to serve", [&] {
       const bool is_stalled = std::ranges::count(majority, Rule::stalled, &Machine::last_rule) >= 4;
@@ -165,6 +170,36 @@ class Episodes {
                return !cluster.second.keys.empty();
              });
     });
+  }
+
+  // A small cluster gets a longer list. The added nodes start while its members do not answer.
+  void grow_list() {
+    const auto size = static_cast<std::ptrdiff_t>(rng_.between(1, members_.size() - 1));
+    const std::vector<Machine*> first(members_.begin(), members_.begin() + size);
+    const std::vector<Machine*> added(members_.begin() + size, members_.end());
+    const std::vector<std::string>& hosts = operator_.hosts;
+    for (Machine* machine : first) {
+      machine->settings =
+          operator_.make_settings(machine->host, {hosts.begin(), hosts.begin() + size});
+      world_.start(*machine);
+    }
+    operator_.run_for(seconds(8));
+    for (Machine* machine : first) {
+      machine->settings = operator_.make_settings(machine->host, hosts);
+      if (rng_.chance(500'000)) {
+        world_.stop(*machine);
+      } else {
+        world_.set_partition(*machine, 3);
+      }
+    }
+    operator_.run_with_faults(added);
+    operator_.run_for(seconds(8));
+    for (const Machine* machine : added) {
+      require(machine->cluster.text.empty(), "added nodes create no cluster", [&] {
+        return machine->host;
+      });
+    }
+    operator_.run_with_faults(members_);
   }
 
   // Cuts off each of the first creators soon after it was elected, so that the others elect

@@ -27,7 +27,7 @@ spec:
             {{- with .Values.archive.maxSize }}
             - -max-size={{ . }}
             {{- end }}
-            - -metrics-addr=0.0.0.0:2382
+            - -metrics-addr=[::]:2382
             {{- range .Values.archive.extraArgs }}
             - {{ quote . }}
             {{- end }}

@@ -9,7 +9,8 @@ spec:
   replicas: {{ .Values.replicas }}
   # After all members have stopped, none becomes ready until a majority runs.
   podManagementPolicy: Parallel
-  minReadySeconds: 5
+  # DNS may give out a restarted member's old address for 30 s. The next member must not stop before that.
+  minReadySeconds: 35
   selector:
     matchLabels: {{- $selector | nindent 6 }}
   template:
@@ -45,9 +46,7 @@ spec:
             - -data-dir=/var/lib/graftd/data
             - -raddr=$(POD_NAME).{{ include "graftd.memberDomain" . }}:12000
             - -peers={{ include "graftd.endpoints" . }}
-            {{- if .Values.tls.enabled }}
-            - -certs=/etc/graftd/certs/$(POD_NAME)
-            {{- else }}
+            {{- if not .Values.tls.enabled }}
             - -insecure
             {{- end }}
             {{- if .Values.vizor.enabled }}
@@ -60,6 +59,14 @@ spec:
             - name: POD_NAME
               valueFrom:
                 fieldRef: {fieldPath: metadata.name}
+            {{- if .Values.tls.enabled }}
+            # This is a variable so that it also applies to `graftd client` under kubectl exec.
+            - {name: GRAFTD_CERTS, value: /etc/graftd/certs/$(POD_NAME)}
+            {{- end }}
+          # The Service still sends connections to a pod for a moment after its deletion.
+          lifecycle:
+            preStop:
+              exec: {command: [sleep, "5"]}
           ports:
             - {name: client, containerPort: 11000}
             - {name: peer, containerPort: 12000}

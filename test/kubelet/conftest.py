@@ -1,0 +1,27 @@
+"""The Kubernetes cluster that all tests of this directory share."""
+
+import os
+import pathlib
+
+import pytest
+
+from compat.hosts import print_logs
+from harness import graftd
+from kubelet.cluster import Cluster
+
+
+@pytest.fixture(scope="session")
+def cluster(request):
+    if "TEST_KUBELET_DIRECTORY" not in os.environ:
+        pytest.skip("needs root, cgroup v1, Docker, CNI plugins and micromamba; run `scripts/test.sh kubelet`")
+    directory = pathlib.Path(os.environ["TEST_KUBELET_DIRECTORY"])
+    started = Cluster(directory)
+    os.environ.update(KUBECONFIG=str(started.kubeconfig), HOME=str(directory), NO_PROXY="*", no_proxy="*",
+                      PATH=f"{os.path.dirname(graftd())}:{os.environ['PATH']}")
+
+    def report():
+        if request.session.testsfailed:
+            print_logs(directory)
+    request.addfinalizer(report)
+    started.start()
+    return started
