@@ -181,8 +181,8 @@ def timing_jobs(_build):
             Job("timings_ui", ["test/ui/run.sh", "performance", "frames", "live"], environment=measured)]
 
 
-def compat_jobs(name, path, exclusive=False):
-    return pytest_suite(name, path, *STEPS, program="test/compat/with-tools.sh", exclusive=exclusive)
+def compat_jobs(name, path):
+    return pytest_suite(name, path, *STEPS, program="test/compat/with-tools.sh", exclusive=False)
 
 
 UNIT_TESTS = ("graftd_unit_tests",)
@@ -241,11 +241,9 @@ SUITES = [
           compat_jobs("kubernetes", "test/compat/kubernetes_test.py"), ("e2e",)),
     Suite("archive-k8s", "compatibility", "an archive of Kubernetes on etcd: undo, and a restore from S3",
           compat_jobs("archive-k8s", "test/compat/archive_kubernetes_test.py"), ("e2e", "programs")),
-    Suite("kubeadm", "compatibility", "a kubeadm control plane grows and shrinks (needs root)",
-          compat_jobs("kubeadm", "test/compat/kubeadm_test.py", exclusive=True), ("e2e", "manifests")),
-    Suite("helm", "packaging", "the Helm chart: lint, a dry run, and its network policies (needs root)",
+    Suite("helm", "packaging", "the Helm chart: lint, a dry run, and its network policies",
           compat_jobs("helm", "test/compat/helm_test.py"), ("e2e", "manifests")),
-    Suite("kubelet", "packaging", "the Helm chart and kubeadm's migration under three real kubelets (needs root)",
+    Suite("kubelet", "packaging", "the Helm chart and kubeadm under three real kubelets (needs root)",
           pytest_suite("kubelet", "test/kubelet", *STEPS, program="test/compat/with-tools.sh", timeout_s=3600),
           ("e2e", "manifests", "machines")),
     Suite("patroni", "compatibility", "Patroni on graftd",

@@ -2,7 +2,7 @@
 #include "cmd/cli/command.hpp"
 #include "cmd/restore/restore.hpp"
 #include "cmd/subcommands.hpp"
-#include "net/service/etcd_version.hpp"
+#include "core/json_writer.hpp"
 #include "store/input_file.hpp"
 
 #include <boost/json.hpp>
@@ -40,21 +40,12 @@ std::string format_size(std::uint64_t bytes) {
   return fmt::format("{:.{}f} {}B", size, size < 10 ? 1 : 0, *prefix);
 }
 
-// graftd's backups record no version, so they get the one that `etcdctl snapshot save` reports.
-std::string_view version_of(const store::etcd::Summary& summary) {
-  const bool is_from_graftd = summary.time_us != 0;
-  if (summary.storage_version.empty() && is_from_graftd) {
-    return net::etcd_cluster_version;
-  }
-  return summary.storage_version;
-}
-
 void print_status(const SnapshotFile& file, const std::string& format) {
   const std::uint32_t hash = file.hash();
   const std::uint64_t revision = file.summary().revisions.current.value;
   const std::uint64_t keys = file.summary().key_count;
   const std::uint64_t size = file.bolt().size();
-  const std::string version(version_of(file.summary()));
+  const std::string version = escape_controls(to_valid_utf8(file.summary().storage_version));
   if (format == "json") {
     std::cout << boost::json::object{{"hash", hash},
                                      {"revision", revision},

@@ -13,9 +13,14 @@ bool has_ip_literal(const std::string& address) {
 }
 
 // A learner that has never started has no data and no vote.
-bool is_alone_in(const Configuration& configuration) {
-  return configuration.members.size() == 1 &&
-         std::ranges::all_of(configuration.unstarted,
+bool is_alone_in(const Configuration& configuration, const NodeId& self) {
+  for (const auto& [name, member] : configuration.members) {
+    const bool has_started = member.storage_id != StorageId{};
+    if (name != self && (has_started || member.role == MemberRole::voter)) {
+      return false;
+    }
+  }
+  return std::ranges::all_of(configuration.unstarted,
                              [](const auto& place) { return place.second.is_learner; });
 }
 
@@ -46,7 +51,7 @@ void Formation::update_registration(const View& view,
   registration_ = {index,
                    is_committed,
                    configuration.find(settings_.name)->peer_addresses(),
-                   is_alone_in(configuration)};
+                   is_alone_in(configuration, settings_.name)};
   if (registration_.addresses.front() == old_address_) {
     return;
   }

@@ -36,16 +36,24 @@ std::string choose_candidate(const Report& own, const std::vector<Report>& repor
   return best != nullptr ? best->listed_as : "";
 }
 
-// Returns the other listed voters that have not answered that they would start without data.
-std::vector<std::string> find_undecided(const Report& own, const std::vector<Report>& reports) {
-  std::vector<std::string> undecided = own.voters;
-  std::erase(undecided, own.listed_as);
+// Returns the voters that an empty cluster still needs: those that have not answered as empty
+// nodes, or else those that have not agreed on `candidate`.
+std::vector<std::string> find_undecided(const Report& own,
+                                        const std::vector<Report>& reports,
+                                        const std::string& candidate) {
+  std::vector<std::string> silent = own.voters;
+  std::erase(silent, own.listed_as);
+  std::vector<std::string> dissenting = silent;
   for (const Report& other : reports) {
-    if (is_fellow_voter(own, other) && other.can_create) {
-      std::erase(undecided, other.listed_as);
+    if (!is_fellow_voter(own, other) || !other.can_create) {
+      continue;
+    }
+    std::erase(silent, other.listed_as);
+    if (other.candidate == candidate && other.listed_as != candidate) {
+      std::erase(dissenting, other.listed_as);
     }
   }
-  return undecided;
+  return silent.empty() ? dissenting : silent;
 }
 
 }  // namespace
@@ -209,7 +217,7 @@ Decision Formation::elect(Instant now, const View& view, Reports reports) {
   // Where nodes join freely, the list may have grown, and one silent node may have all the data.
   const bool needs_all = settings_.joins_freely && !is_restored();
   if (needs_all) {
-    waiting.members = find_undecided(own, reports);
+    waiting.members = find_undecided(own, reports, candidate_);
   }
   const bool has_support = needs_all ? supporters.size() == own.voters.size()
                                      : is_majority(supporters.size(), own.voters);

@@ -28,7 +28,7 @@ import pytest
 
 from compat.api_server import ApiServer
 from compat.archive_offsite import REMOTE, Bucket, check_copy, documented, unit_settings, upload
-from compat.hosts import run
+from compat.commands import run
 from harness import (REPOSITORY, EtcdCluster, Ports, clean_environment, fake_time, graftd, real_etcd, real_etcdutl,
                      request, require_program, wait_until)
 from harness.archive import Archive as Archiver

@@ -13,7 +13,7 @@ import tempfile
 import threading
 import urllib.parse
 
-from compat.hosts import run
+from compat.commands import run
 from docs.pages import Page
 from harness import REPOSITORY, Ports, Process, graftd, request, require_program
 

@@ -1,17 +1,15 @@
 """Checks the Helm chart with helm and an API server. test/kubelet runs its pods.
 
 Usage: test/compat/with-tools.sh test/compat/helm_test.py
-Needs root, and is skipped without it.
 """
 
-import os
 import subprocess
 
 import pytest
 
 from compat.api_server import ApiServer
-from compat.hosts import isolate, run, yaml
-from harness import REPOSITORY, Cluster, wait_until
+from compat.commands import run, yaml
+from harness import REPOSITORY, Cluster, graftd, require_program, wait_until
 
 CHART = REPOSITORY / "container/helm/graftd"
 OPTIONAL_PARTS = "vizor.enabled=true,serviceMonitor.enabled=true,archive.enabled=true"
@@ -55,7 +53,7 @@ def test_lint():
                             capture_output=True, check=False)
     assert result.returncode != 0 and b"set archive.enabled=true" in result.stderr, result
     chart = yaml.safe_load((CHART / "Chart.yaml").read_text())
-    assert chart["version"] == chart["appVersion"] == run("graftd", "version").split()[1], chart
+    assert chart["version"] == chart["appVersion"] == run(graftd(), "version").split()[1], chart
 
 
 def test_server_side_dry_run():
@@ -107,8 +105,10 @@ def test_network_policy():
     assert "NetworkPolicy" not in render("networkPolicy.enabled=false")
 
 
-@pytest.fixture(scope="module", autouse=True)
-def directory():
-    with isolate("helm", ("helm", "kubectl", "kube-apiserver", "openssl")) as path:
-        os.environ.update(KUBECONFIG=str(path / "kubeconfig"), HOME=str(path))
-        yield path
+@pytest.fixture(autouse=True)
+def environment(monkeypatch, tmp_path):
+    for program in ("helm", "kubectl", "kube-apiserver", "openssl"):
+        require_program(program)
+    pytest.importorskip("yaml")
+    monkeypatch.setenv("KUBECONFIG", str(tmp_path / "kubeconfig"))
+    monkeypatch.setenv("HOME", str(tmp_path))

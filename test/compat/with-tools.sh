@@ -13,7 +13,7 @@ export PATH=$tools/kubernetes/bin:$tools/coredns/bin:$tools/seaweedfs/bin:$PATH 
 exec 9>"$tools/lock"
 flock 9
 case $1 in
-  *kubernetes_test.py* | *kubeadm_test.py* | *helm_test.py* | *test/kubelet*)
+  *kubernetes_test.py* | *helm_test.py* | *test/kubelet*)
     if ! hash kube-apiserver kubeadm kubectl helm 2>/dev/null && command -v micromamba >/dev/null; then
       echo 'Installing Kubernetes and helm'
       micromamba create -q -y -p "$tools/kubernetes" -c conda-forge 'kubernetes-server=1.34' \
@@ -41,14 +41,7 @@ case $1 in
 esac
 exec 9>&-
 
-# The hosts that these tests simulate (hosts.py) disappear with the namespaces.
 case $1 in
   *test/kubelet*) exec "$root/test/kubelet/run.sh" "$@" ;;
-  *kubeadm_test.py* | *helm_test.py*)
-    unshare=(unshare --net --mount --pid --fork --kill-child --mount-proc)
-    if "${unshare[@]}" true; then
-      TEST_HAS_OWN_NAMESPACES=1 exec "${unshare[@]}" "$root/scripts/pytest.sh" "$@"
-    fi
-    ;;
 esac
 exec "$root/scripts/pytest.sh" "$@"

@@ -13,7 +13,7 @@ import uuid
 
 import pytest
 
-from compat.hosts import run, yaml
+from compat.commands import run, yaml
 from harness import REPOSITORY
 from kubelet.cluster import attempt, get, wait
 from kubelet.writer import Writer

@@ -2,7 +2,7 @@
 
 The test's own network namespace has a bridge, on which CoreDNS, kubectl and helm run. It has routes to the pods and
 the Services. Each node has its own namespaces and cgroups, containerd, kubelet and kube-proxy. Only the first node runs
-an API server. A thread provides local volumes. Nothing enforces network policies.
+an API server, whose store is graftd. A thread provides local volumes. Nothing enforces network policies.
 """
 
 import concurrent.futures
@@ -14,7 +14,7 @@ import subprocess
 import threading
 import time
 
-from compat.hosts import run
+from compat.commands import run
 from harness import wait_until
 from kubelet import images
 
@@ -24,8 +24,7 @@ PODS = "10.244.0.0/16"
 SERVICES = "10.96.0.0/12"
 TOKEN = "graftd.0123456789abcdef"
 KUBEADM_API = "kubeadm.k8s.io/v1beta4"
-NODE_SETTINGS = {"nodeRegistration": {"taints": [], "imagePullPolicy": "Never", "ignorePreflightErrors": ["all"]},
-                 "patches": {"directory": str(HERE / "patches")}}
+NODE_SETTINGS = {"nodeRegistration": {"taints": [], "imagePullPolicy": "Never", "ignorePreflightErrors": ["all"]}}
 CONTAINERD = f"""
 version = 2
 disabled_plugins = ["io.containerd.internal.v1.opt", "io.containerd.snapshotter.v1.aufs",
@@ -184,7 +183,7 @@ class Cluster:
              "bootstrapTokens": [{"token": TOKEN}]},
             {"apiVersion": KUBEADM_API, "kind": "ClusterConfiguration", "imageRepository": "localhost",
              "kubernetesVersion": run("kubeadm", "version", "-o", "short").strip(),
-             "controlPlaneEndpoint": self.endpoint, "etcd": {"local": {"imageTag": images.ETCD_TAG}}},
+             "controlPlaneEndpoint": self.endpoint, "etcd": {"local": {"imageTag": images.GRAFTD_ETCD_TAG}}},
             {"apiVersion": "kubelet.config.k8s.io/v1beta1", "kind": "KubeletConfiguration", "cgroupDriver": "cgroupfs",
              "featureGates": {"KubeletInUserNamespace": True}, "clusterDNS": [BRIDGE], "failSwapOn": False,
              "resolvConf": "/etc/resolv.conf", "imageGCHighThresholdPercent": 100,

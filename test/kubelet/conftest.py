@@ -5,9 +5,13 @@ import pathlib
 
 import pytest
 
-from compat.hosts import print_logs
 from harness import graftd
 from kubelet.cluster import Cluster
+
+
+def print_logs(directory):
+    for log in sorted(filter(os.path.exists, directory.glob("**/*.log")), key=os.path.getmtime)[-8:]:
+        print(f"--- {log.relative_to(directory)} ---\n{log.read_text(errors='replace')[-2000:]}")
 
 
 @pytest.fixture(scope="session")

@@ -1,17 +1,18 @@
 """Builds the images that the nodes need, without a registry."""
 
 import os
+import re
 import shutil
 import sys
 
 from docker.daemon import DockerDaemon
-from harness import graftd
+from harness import REPOSITORY, graftd
 
 BASE = "graftd-base"
 GRAFTD_REPOSITORY = "localhost/graftd"
-GRAFTD_ETCD = "localhost/etcd:3.7.1-graftd.0.1.0"
-ETCD_TAG = "3.4.23-0"  # Debian's version. kubeadm chooses etcd's flags by the tag.
-ETCD = f"localhost/etcd:{ETCD_TAG}"
+GRAFTD_ETCD_TAG = re.search(r"imageTag: (\S+)", (REPOSITORY / "docs/guides/kubernetes.md").read_text())[1]
+GRAFTD_ETCD = f"localhost/etcd:{GRAFTD_ETCD_TAG}"
+ETCD = "localhost/etcd:debian"
 PAUSE = "localhost/pause:1"
 CONTROL_PLANE = ("kube-apiserver", "kube-controller-manager", "kube-scheduler")
 

@@ -187,7 +187,7 @@ def merge_clusters(cluster, advice):
 
 
 def correct_address(cluster, advice):
-    advice.says("if the address is a mistake, correct it")
+    advice.says("if that cluster is unrelated, restart this node without its address")
     boot_alone(advice.member).header()
     cluster.members.remove(advice.member)
 
@@ -197,7 +197,7 @@ def correct_address(cluster, advice):
 
 def repair_route(cluster, advice):
     assert not re.search(MOVE_FLAG, advice.text)
-    member = cluster.named(advice.says(r"(\S+) does not lead to this node yet.* check DNS .* headless Service"))
+    member = cluster.named(advice.says(r"(\S+) does not lead to this node yet.* check DNS.* headless Service"))
     with forwarding(member.raft_port, member.hidden_port):
         member.assert_has(cluster.acknowledged)
 
@@ -208,6 +208,13 @@ def declare_move(cluster, advice):
     advice.member.halt()
     yield
     advice.member.boot(f"{list_flag}={cluster.list_flag().partition('=')[2]}", move)
+
+
+def copy_again_and_declare_move(cluster, advice):
+    member = advice.member.halt()
+    if "copy its directory again" in advice.text:
+        shutil.copytree(member.directory.removesuffix(".kept"), member.wipe().directory, symlinks=True)
+    yield from declare_move(cluster, advice)
 
 
 def move_member_here(cluster, advice):

@@ -419,6 +419,15 @@ def copied_cluster(cluster):
     return Advice(copies[0])
 
 
+def outdated_copy_of_a_stopped_cluster(cluster):
+    advice = copied_cluster(cluster)
+    cluster.stop()
+    del cluster.members[3:]
+    for copy in cluster.members:
+        copy.boot()
+    return advice
+
+
 def address_leads_nowhere(cluster):
     """The member advertises its registered address, but nothing forwards that to its listener yet."""
     member = cluster.form()[2]

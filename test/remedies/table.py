@@ -66,6 +66,8 @@ REMEDIES = [
     # A directory is at another address.
     Row("only if the member has moved", when.moved_member, do.declare_move),
     Row("only if the member has moved", when.moved_cluster, do.declare_move, printers=3),
+    Row("only if the member has moved", when.outdated_copy_of_a_stopped_cluster, do.copy_again_and_declare_move,
+        printers=3),
     Row("to move that member here", when.copied_member, do.move_member_here, do.add_under_another_name),
     Row("to move that member here", when.copied_cluster, do.move_member_here, printers=3),
     Row("does not lead to this node yet", when.address_leads_nowhere, do.repair_route),

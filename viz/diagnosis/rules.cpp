@@ -1370,7 +1370,8 @@ class RuleEvaluation {
            .consequence = "A client that reaches both clusters sees data come and go. Each cluster "
                           "may have the only copy of some writes.",
            .advice =
-               "Keep all data directories. If the address is a mistake, correct it. Otherwise "
+               "Keep all data directories. If that cluster is unrelated, restart these members "
+               "without its address in their flags. Otherwise "
                "back up both clusters, and merge them as the disaster recovery guide describes."});
     }
   }

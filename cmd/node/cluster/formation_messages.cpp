@@ -74,24 +74,26 @@ constexpr Text texts[] = {
      "add a member, use an empty directory and another name",
      exit_rejected},
     {Rule::unreached,
+     &Facts::is_own_address,
+     misplaced,
+     "{address} does not lead to this node yet{failures}, so it waits, because it could be a copy; "
+     "check DNS, the firewall and {raddr}; under Kubernetes, a cached DNS answer expires within "
+     "about 30 s, "
+     "and the headless Service needs publishNotReadyAddresses: true"},
+    {Rule::unreached,
      &Facts::has_etcd_data,
      misplaced,
      "etcd has registered {name} at {address}, where this node cannot be reached{failures}; it may "
      "run on a copy, so it takes no part; if the member has moved, run `etcdctl member update` "
      "under etcd first; {undo}"},
     {Rule::unreached,
-     &Facts::is_own_address,
-     misplaced,
-     "{address} does not lead to this node yet{failures}, so it waits, because it could be a copy; "
-     "check DNS and the firewall; under Kubernetes, a cached DNS answer expires within about 30 s, "
-     "and the headless Service needs publishNotReadyAddresses: true"},
-    {Rule::unreached,
      &Facts::always,
      misplaced,
      "the cluster has registered {name} at {address}, where this node cannot be reached{failures}; "
      "it may run on a copy, so it takes no part; only if the member has moved and the original is "
      "gone for good, restart it with its new address in {raddr}, the current addresses of all "
-     "members in {list}, and {moved_from}={address}"},
+     "members in {list}, and {moved_from}={address}; if the original has run since this copy was "
+     "made, copy its directory again first"},
     {Rule::move,
      &Facts::always,
      "moving this member",
@@ -135,7 +137,7 @@ constexpr Text texts[] = {
      &Facts::always,
      "waiting for the cluster",
      "{address} had a cluster or could create one, so this node creates none; "
-     "start it or, if it is lost for good, restart this node"},
+     "start it or, if it is lost for good, restart the new nodes without it in {list}"},
     {Rule::other_list,
      &Facts::always,
      "peer has another member list",
@@ -159,7 +161,7 @@ constexpr Text texts[] = {
      refusal,
      "this data directory was restored from a backup, but the cluster at {address} was not "
      "restored from that backup; to keep that cluster's data, {replace}; to lose the writes since "
-     "the backup instead, stop all members and restore the same file on each",
+     "the backup instead, stop all members and restore the same file on each; {keep}",
      exit_rejected},
     {Rule::lost_data,
      &Facts::has_peer_leader,
@@ -365,13 +367,14 @@ constexpr Text texts[] = {
      "waiting for a majority of the initial members",
      "cluster {cluster} has served no client yet; start the other members in {list}; if they are "
      "lost or in another such cluster, stop all nodes, move their directories aside and start them "
-     "again; {keep}"},
+     "again"},
     {Rule::foreign_endpoint,
      &Facts::always,
      "peer address belongs to another cluster",
      "{address} belongs to cluster {other}, {name} to cluster {cluster}, where it stays; each "
-     "may have the only copy of some writes, so keep all data directories; if the address is a "
-     "mistake, correct it; otherwise back up both clusters, and merge them as the disaster "
+     "may have the only copy of some writes, so keep all data directories; if that cluster is "
+     "unrelated, restart this node without its address; otherwise back up both clusters, and merge "
+     "them as the disaster "
      "recovery guide describes"},
 };
 

@@ -263,6 +263,9 @@ class Etcdutl(SnapshotTestCase):
         self.write(delete("c"))
         borders = "+|┌├└│"  # etcd 3.7 draws its tables with the latter four.
         of_graftd = self.save()
+        exported = f"{of_graftd}.exported"
+        subprocess.run([graftd(), "export", "-at", "3", of_graftd, exported], check=True, capture_output=True)
+        self.assertEqual(json.loads(status(exported, "--write-out=json")[0])["version"], "")
         self.restore_on_etcd(of_graftd)
         for snapshot in (of_graftd, self.save()):
             own, real = map(json.loads, status(snapshot, "--write-out=json"))

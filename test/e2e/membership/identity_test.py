@@ -47,6 +47,18 @@ class AddressChanges(unittest.TestCase):
             for restart in range(RESTARTS):
                 self.assertEqual(cluster.nodes[0].get(f"k{restart}").json(), {f"k{restart}": str(restart)})
 
+    def test_a_learner_that_never_started_does_not_keep_the_only_voter_from_moving(self):
+        with Cluster(1) as cluster:
+            cluster.start()
+            node = cluster.wait_leader()
+            run_graftd("client", "-endpoints", http_addresses([node]), "members", "add", "absent",
+                       f"127.0.0.1:{Ports.allocate()}")
+            self.assertIn("absent", registered(node))
+            node.terminate()
+            node.raft_port = Ports.allocate()
+            node.start()
+            self.assertEqual(cluster.wait_leader().put("k", "v").status, 200)
+
     def test_M17_a_member_that_answers_at_its_registered_address_has_not_moved(self):
         with Cluster(2, flags=["-insecure"]) as cluster:
             other, node = cluster.start().nodes
