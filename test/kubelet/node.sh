@@ -17,8 +17,8 @@ done <<<"$hierarchies"
 
 mount -t tmpfs run /run
 for path in etc usr/libexec; do
-  mkdir -p "$path" "work/$path"
-  mount -t overlay -o "lowerdir=/$path,upperdir=$PWD/$path,workdir=$PWD/work/$path" overlay "/$path"
+  mkdir -p "$path" "scratch/$path"
+  mount -t overlay -o "lowerdir=/$path,upperdir=$PWD/$path,workdir=$PWD/scratch/$path" overlay "/$path"
 done
 for path in var/lib var/log; do
   mkdir -p "$path"

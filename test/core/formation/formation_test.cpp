@@ -127,7 +127,8 @@ TEST_CASE("a name replaces a registered IP address only after a peer has reached
   const Member self{.raft_address = "10.0.0.1:2380", .storage_id = {1}};
   View view{.cluster = {"c"},
             .storage_id = {1},
-            .configuration = {.members = {{{"a"}, self}, {{"b"}, {.raft_address = "b:2380"}}}},
+            .configuration = {.members = {{{"a"}, self},
+                                          {{"b"}, {.raft_address = "b:2380", .storage_id = {2}}}}},
             .has_data = true};
   Settings settings = settings_of("a", "ab");
   settings.listen_addresses.insert(self.raft_address);
@@ -143,7 +144,7 @@ TEST_CASE("a name replaces a registered IP address only after a peer has reached
 TEST_CASE("a member moves again if its move was overwritten by another configuration") {
   const auto registered_at = [](const std::string& address) {
     return Configuration{.members = {{{"a"}, {.raft_address = address, .storage_id = {1}}},
-                                     {{"b"}, {.raft_address = "b:2380"}}}};
+                                     {{"b"}, {.raft_address = "b:2380", .storage_id = {2}}}}};
   };
   const View view{.cluster = {"c"},
                   .storage_id = {1},
