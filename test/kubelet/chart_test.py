@@ -76,11 +76,12 @@ class Release:
         count = get("statefulset", "graftd")["spec"]["replicas"]
         return set.intersection(*(set(self.client(f"graftd-{index}", "ls").split()) for index in range(count)))
 
+    def roles(self):
+        return [member["role"] for member in json.loads(self.client("graftd-0", "-json", "members"))["members"]]
+
     def wait_for_voters(self, count=3):
-        def roles():
-            return [member["role"] for member in json.loads(self.client("graftd-0", "-json", "members"))["members"]]
         wait("the rollout", lambda: attempt(run, "kubectl", "rollout", "status", "--timeout=1m", "statefulset/graftd"))
-        wait(f"a cluster of {count} voters", lambda: attempt(roles) == ["voter"] * count)
+        wait(f"a cluster of {count} voters", lambda: attempt(self.roles) == ["voter"] * count)
 
     def wait_for_archive(self, key):
         wait(f"{key} in the archive", lambda: key in attempt(
@@ -166,6 +167,16 @@ def test_growing_from_one_member_to_three(release):
     release.install("replicas=1")
     with release.under_writes():
         release.follow("--set replicas=3")
+
+
+def test_losing_the_first_volume_right_after_growing(release):
+    release.install("replicas=1")
+    with release.under_writes():
+        release.follow("--set replicas=3")
+        wait("the new voters", lambda: attempt(release.roles) == ["voter"] * 3)
+        release.follow("delete pvc/data-graftd-0")
+        show_flags = ("kubectl", "exec", "graftd-0", "--", "cat", "/proc/1/cmdline")
+        assert "graftd-2." in wait("the new pod", lambda: attempt(run, *show_flags))
 
 
 def test_growing_and_enabling_tls_at_once_stalls_until_the_first_pod_is_deleted(release):

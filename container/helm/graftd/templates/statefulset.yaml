@@ -45,7 +45,7 @@ spec:
             # The root of a volume belongs to root and may contain lost+found.
             - -data-dir=/var/lib/graftd/data
             - -raddr=$(POD_NAME).{{ include "graftd.memberDomain" . }}:12000
-            - -peers={{ include "graftd.endpoints" . }}
+            - -peers=$(PEERS)
             {{- if not .Values.tls.enabled }}
             - -insecure
             {{- end }}
@@ -59,6 +59,9 @@ spec:
             - name: POD_NAME
               valueFrom:
                 fieldRef: {fieldPath: metadata.name}
+            - name: PEERS
+              valueFrom:
+                configMapKeyRef: {name: {{ $name }}, key: peers}
             {{- if .Values.tls.enabled }}
             # This is a variable so that it also applies to `graftd client` under kubectl exec.
             - {name: GRAFTD_CERTS, value: /etc/graftd/certs/$(POD_NAME)}
