@@ -354,6 +354,11 @@ Report Formation::report(const View& view) const {
              .stored_cluster = view.cluster,
              .last_term = view.last_term,
              .abandoned = settings_.abandoned};
+  // The log may be ahead of the registration, whose address the peers would then take for a move.
+  if (view.is_running && !old_address_ && view.configuration_index > registration_.index &&
+      lists_store(view.configuration, view)) {
+    own.peer_address = view.configuration.find(settings_.name)->raft_address;
+  }
   if (!view.is_running) {
     own.is_starting = view.has_data && !is_restored();
     own.list_id = listed_member_id("");

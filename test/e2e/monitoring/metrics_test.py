@@ -150,7 +150,7 @@ class MonitoringFiles(unittest.TestCase):
         rules = os.path.join(MONITORING, "alerts.yml")
         text, document = read(rules), read(MONITORING_DOC)
         alerts = re.findall(r"- alert: (\w+)", text)
-        self.assertEqual(len(alerts), 20)
+        self.assertEqual(len(alerts), 21)
         self.assertEqual(re.findall(r"^### (Graftd\w+)$", document, re.MULTILINE), alerts)
         self.assertEqual(re.findall(r"runbook: docs/operations/monitoring\.md#(\w+)", text),
                          [alert.lower() for alert in alerts])

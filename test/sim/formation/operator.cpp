@@ -249,8 +249,11 @@ void Operator::follow_refusal(Machine& machine) {
 }
 
 void Operator::follow_warning(Machine& machine) {
-  if (world_.scheduler.now() - std::max(machine.last_rule_since, machine.changed_at) <
-      seconds(10)) {
+  // The warning about another cluster comes only with each survey.
+  const bool is_periodic = machine.last_rule == Rule::foreign_endpoint;
+  const Duration since =
+      is_periodic ? machine.changed_at : std::max(machine.last_rule_since, machine.changed_at);
+  if (world_.scheduler.now() - since < seconds(10)) {
     return;
   }
   const Rule rule = machine.last_rule;

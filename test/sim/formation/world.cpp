@@ -476,10 +476,12 @@ void World::announce_address(Machine& machine) {
   if (registered != nullptr && registered->storage_id == machine.node->disk().storage_id() &&
       (machine.formation->is_moving(*registered) || registered->http_address.empty())) {
     const Member self = own_member(machine, registered->storage_id);
-    submit(machine,
-           kv::JoinRequest{
-               machine.settings.name, self.raft_address, self.http_address, self.storage_id},
-           [](const kv::Response&) {});
+    kv::JoinRequest request{
+        machine.settings.name, self.raft_address, self.http_address, self.storage_id};
+    if (!machine.formation->is_moving(*registered)) {
+      request.member_id = member_id_of(machine.settings.name, *registered);  // As LocalMember does.
+    }
+    submit(machine, request, [](const kv::Response&) {});
   }
 }
 
