@@ -24,7 +24,7 @@ FOR_THE_CLUSTER = set()
 
 
 def for_the_cluster(follow):
-    """Marks a remedy that is the same whoever prints it: it covers all members, names one, or says to choose one."""
+    """Marks a remedy that is the same on every member: it covers all members, names one, or says to choose one."""
     FOR_THE_CLUSTER.add(follow)
     return follow
 
