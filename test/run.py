@@ -172,7 +172,10 @@ def docs_jobs(_build):
 
 def hostile_jobs(_build):
     return [pytest_job("hostile", "test/hostile/attacks_test.py", "--capture=no", timeout_s=600),
-            pytest_job("effects", "test/hostile/effects_test.py", "--capture=no")]
+            pytest_job("effects", "test/hostile/effects_test.py", "--capture=no"),
+            pytest_job("bursts", "test/hostile/bursts_test.py"),
+            pytest_job("patience", "test/hostile/patience_test.py"),
+            pytest_job("full-memory", "test/hostile/full_memory_test.py", "--capture=no")]
 
 
 def timing_jobs(_build):

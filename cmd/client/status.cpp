@@ -204,7 +204,8 @@ std::string_view format_problem(const EndpointStatus& node,
                                                                           : describe(standing);
 }
 
-// Returns the usage and the quota, such as "12.5/4096MiB", or "-" if either is unknown.
+// Returns the usage and the quota, such as "12.5/4096MiB", or "-" if either is unknown. Shows the
+// memory quota instead once that is the nearer limit and half full.
 std::string format_quota(const EndpointStatus& node) {
   const auto mebibytes = [&](const char* name) {
     const boost::json::value* bytes =
@@ -216,6 +217,11 @@ std::string format_quota(const EndpointStatus& node) {
   const double quota = mebibytes("quota_bytes");
   if (quota <= 0 || (node.report && !node.report->knows_its_data())) {
     return "-";
+  }
+  const double memory = mebibytes("memory_used_bytes");
+  const double memory_quota = mebibytes("memory_quota_bytes");
+  if (memory_quota > 0 && memory / memory_quota > std::max(0.5, mebibytes("used_bytes") / quota)) {
+    return fmt::format("{:.1f}/{:.0f}MiB(memory)", memory, memory_quota);
   }
   const int decimals = quota == std::floor(quota) ? 0 : 1;
   return fmt::format("{:.1f}/{:.{}f}MiB", mebibytes("used_bytes"), quota, decimals);

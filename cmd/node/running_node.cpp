@@ -7,6 +7,7 @@
 #include "cmd/node/node.hpp"
 #include "cmd/node/options/addresses.hpp"
 #include "cmd/node/options/certificates.hpp"
+#include "cmd/node/options/sizing.hpp"
 #include "cmd/node/storage/backup_file.hpp"
 #include "core/duration.hpp"
 #include "core/list_text.hpp"
@@ -229,6 +230,7 @@ RunningNode::RunningNode(const Options& options,
 }
 
 void RunningNode::start(OpenedStore& opened) {
+  lend_spare_memory();
   peers_.call([this](peers::Network& network) { network.listen(options_.raft_listen); });
   std::optional<kv::AuthRecord> known_auth;
   if (opened.stores.knows_users) {
@@ -265,12 +267,14 @@ void RunningNode::start_request(kv::Request&& request,
     report_change();
   }
   const RequestKind kind = classify_request(request);
+  std::function<bool(Instant)> is_awaited = service::make_is_awaited(origin);
   replica_loop_.step(replica::ClientRequest{requests_.next_id(),
                                             std::move(request),
                                             deadline,
                                             std::move(origin.op_id),
                                             std::move(origin.guard),
-                                            std::move(origin.author)});
+                                            std::move(origin.author),
+                                            std::move(is_awaited)});
   // The response is not sent before the next flush. The replica has just read the clock, so
   // last_activity() is the current time.
   const Instant received_at =
@@ -334,6 +338,7 @@ replica::Callbacks RunningNode::replica_callbacks() {
           [this] {
             asio::post(loop_, [this] {
               replica_loop_.flush();
+              lend_spare_memory();
               refresh_members();
             });
           },
@@ -347,7 +352,7 @@ replica::Callbacks RunningNode::replica_callbacks() {
             auth_.refresh();
             publish_service();
           },
-      .load_values = [this](kv::SharedValueLoad load) { value_readers_.submit(std::move(load)); },
+      .load_values = [this](const kv::SharedValueLoad& load) { value_readers_.submit(load); },
       .write_backup =
           [this](std::shared_ptr<const kv::Snapshot> outvoted) {
             snapshot_writer_.submit_other([this, outvoted = std::move(outvoted)] {
@@ -593,6 +598,12 @@ void RunningNode::bypass_slow_disk(event::NodeStat stat, Instant sampled_at) {
   });
 }
 
+// Also runs after each flush, because the store can grow by tens of MiB within a second.
+void RunningNode::lend_spare_memory() {
+  client_server_.budget().set_spare_memory(
+      spare_client_memory(options_, replica_.store_memory_bytes()));
+}
+
 // Runs the periodic work of all components, once a second until the node shuts down.
 void RunningNode::on_tick() {
   const Timestamps time = read_clock();
@@ -608,6 +619,7 @@ void RunningNode::on_tick() {
   auth_.on_tick();
   systemd_.on_tick(status);
   operator_log_.on_tick(stats_.status_sample(status, now), now);
+  lend_spare_memory();
   heap_.on_tick(status.revisions);
   disk_space_.reserve_for_deletes(status.delete_bytes);
   scrubber_.set_store_bytes(status.quota.used_bytes());

@@ -36,7 +36,6 @@ health::LimitUse make_limit_use(const char* name,
 }
 
 std::vector<health::LimitUse> client_limits(const net::ClientBudget& budget,
-                                            const Options& options,
                                             const std::vector<health::LimitUse>& previous) {
   using net::Resource;
 
@@ -48,10 +47,12 @@ std::vector<health::LimitUse> client_limits(const net::ClientBudget& budget,
     bool is_anonymous = false;
   };
 
-  const std::string& memory = options.name_of(Setting::client_memory);
+  const std::string& memory = budget.options().flag;
   const bool lacks_files =
       budget.options().limits.connections < net::ClientBudgetOptions().limits.connections;
   const net::ClientBudgetStats stats = budget.stats();
+  net::ResourceAmounts current = budget.limits();
+  current.memory = budget.admission_limit();  // The warning must precede the first refusal.
   std::vector<health::LimitUse> uses;
   for (const Row& row :
        {Row{"http_connections",
@@ -70,7 +71,7 @@ std::vector<health::LimitUse> client_limits(const net::ClientBudget& budget,
         Row{"http_requests", "the size of requests in progress", Resource::request_bytes}}) {
     const net::ResourceAmounts& used = row.is_anonymous ? stats.anonymous_used : stats.used;
     const net::ResourceAmounts& limits =
-        row.is_anonymous ? budget.options().anonymous_limits : budget.options().limits;
+        row.is_anonymous ? budget.options().anonymous_limits : current;
     health::LimitUse& use = uses.emplace_back(
         make_limit_use(row.name, row.what, used[row.resource], limits[row.resource]));
     use.is_bytes = row.resource == Resource::memory || row.resource == Resource::request_bytes;
@@ -122,8 +123,7 @@ nodelog::OperatorLog::StatusSample StatsCollector::status_sample(const kv::Statu
 
 std::vector<health::LimitUse> StatsCollector::limits(
     const kv::StatusResponse& status, const std::vector<health::LimitUse>& previous) const {
-  std::vector<health::LimitUse> uses =
-      client_limits(sources_.client_server.budget(), sources_.options, previous);
+  std::vector<health::LimitUse> uses = client_limits(sources_.client_server.budget(), previous);
   const auto count =
       [&](const char* name, const char* what, std::uint64_t used, std::uint64_t limit) {
         uses.push_back(make_limit_use(name, what, used, limit));

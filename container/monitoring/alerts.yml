@@ -86,8 +86,10 @@ groups:
           runbook: docs/operations/monitoring.md#graftddiskfillsup
 
       - alert: GraftdQuotaFillsUp
-        expr: graftd_quota_used_bytes / (graftd_quota_bytes > 0) > 0.8
-        for: 5m
+        expr: >-
+          graftd_quota_used_bytes / (graftd_quota_bytes > 0) > 0.8
+          or graftd_quota_memory_used_bytes / (graftd_quota_memory_bytes > 0) > 0.8
+        for: 1m
         labels: {severity: warning}
         annotations:
           summary: 'The store on {{ $labels.instance }} uses {{ $value | humanizePercentage }} of its quota'

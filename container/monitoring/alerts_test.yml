@@ -43,6 +43,26 @@ tests:
               summary: 'p99 fsync latency on slow is 190ms'
               runbook: docs/operations/monitoring.md#graftddiskslow
 
+  - name: the memory quota warns although the quota is far away
+    interval: 1m
+    input_series:
+      - series: graftd_quota_bytes{instance="small"}
+        values: '2000x10'
+      - series: graftd_quota_used_bytes{instance="small"}
+        values: '70x10'
+      - series: graftd_quota_memory_bytes{instance="small"}
+        values: '100x10'
+      - series: graftd_quota_memory_used_bytes{instance="small"}
+        values: '85x10'
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: GraftdQuotaFillsUp
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: small}
+            exp_annotations:
+              summary: 'The store on small uses 85% of its quota'
+              runbook: docs/operations/monitoring.md#graftdquotafillsup
+
   - name: the quota warns above 80 percent, and its alarm is critical
     interval: 1m
     input_series:

@@ -223,7 +223,7 @@ struct SnapshotInstall {
   Position position;  // The last entry that the snapshot includes.
   Digest state_hash;
   NodeId from;
-  bool kept_suffix = false;  // Always false: graftd discards its log on installing a snapshot.
+  bool kept_suffix = false;  // The log already had the snapshot's last entry, and was kept.
 };
 
 // Event `log.persist`: the Raft log was written to disk up to the entry `last`.

@@ -18,6 +18,16 @@ std::uint64_t counted_bytes(const StateMachine& store, Cost cost) {
   return store.quota().status().is_strict ? cost.encoded : cost.total;
 }
 
+// Returns the revision of the last change of `key` before `revision`, or 0 if none is known.
+Revision last_change_before(const StateMachine& store, std::string_view key, Revision revision) {
+  const History& history = store.history();
+  const Revision last = history.last_change_revision(key, store.keys().find(key));
+  if (last < revision) {
+    return last;
+  }
+  return history.changes()[history.first_change_since(key, revision, last)].previous_revision;
+}
+
 }  // namespace
 
 std::variant<Revision, Error> find_revision_at(const StateMachine& store, WallInstant time) {
@@ -89,13 +99,7 @@ bool ChangesRead::advance(const StateMachine& store, WorkBudget& work, ResultBud
     }
     work.charge_scans(2);
     // The changes of a single key are linked, so the revisions between them can be skipped.
-    Revision previous = next_;
-    if (is_single) {
-      previous = begin < end
-                     ? history.changes()[begin].previous_revision
-                     : history.last_change_revision(range.from, store.keys().find(range.from));
-    }
-    next_ = std::min(next_.prev(), previous);
+    next_ = is_single ? last_change_before(store, range.from, next_) : next_.prev();
     skipped_ = 0;
   }
   return !is_single ||

@@ -1,3 +1,4 @@
+#include "core/ensure.hpp"
 #include "core/kv/mvcc/freed_value.hpp"
 #include "core/kv/read_view.hpp"
 #include "core/kv/state_machine.hpp"
@@ -51,23 +52,30 @@ std::optional<WatchBatch> StateMachine::watch_events_for_key(const std::string& 
                                                              Revision from,
                                                              bool prev_kv,
                                                              std::uint64_t bytes_max) const {
-  const auto changes = history_.changes_of(key, keys_.find(key), from);
-  if (!changes) {
-    return std::nullopt;
-  }
   WatchBatch result{.events = {}, .next_revision = std::max(from, revision_.next())};
+  const Revision last = history_.last_change_revision(key, keys_.find(key));
+  if (last < from) {
+    return result;
+  }
+  const std::deque<KeyChange>& changes = history_.changes();
+  const KeyRange range = single_key_range(key);
   std::uint64_t bytes = 0;
-  for (const std::size_t index : *changes) {
-    const Revision revision = history_.changes()[index].revision;
-    if (revision > revision_) {
-      break;
+  Revision revision = changes[history_.first_change_since(key, from, last)].revision;
+  while (revision != Revision{} && revision <= revision_) {
+    const auto [begin, end] = history_.changes_in(revision, range.from, range.to);
+    ensure(begin < end, "the links of a key lead to its own changes");
+    if (end - begin > watch_part_events_max) {
+      return std::nullopt;
     }
-    if (bytes >= bytes_max && revision != result.events.back().revision) {
+    if (bytes >= bytes_max || result.events.size() >= watch_part_events_max) {
       result.next_revision = revision;
       break;
     }
-    result.events.push_back(make_watch_event(index, prev_kv));
-    bytes += approximate_bytes(result.events.back());
+    for (std::size_t index = begin; index < end; ++index) {
+      result.events.push_back(make_watch_event(index, prev_kv));
+      bytes += approximate_bytes(result.events.back());
+    }
+    revision = changes[end - 1].next_revision;
   }
   return result;
 }

@@ -26,33 +26,22 @@ std::uint64_t estimate_tombstones(const History& history, const KeyRange& range)
 
 }  // namespace
 
-// Follows the key's changes back to the first one that the read must undo.
-std::optional<const VersionedValue*> KeyScan::find_old_value(const History& history,
-                                                             std::string_view key,
-                                                             Revision last_change,
-                                                             const VersionedValue* current,
-                                                             WorkBudget& work) {
-  if (next_change_ == Revision{}) {
-    next_change_ = last_change;
-  }
+const VersionedValue* KeyScan::find_old_value(const History& history,
+                                              std::string_view key,
+                                              Revision last_change,
+                                              const VersionedValue* current,
+                                              WorkBudget& work) const {
+  work.charge_lookup();
   const auto& changes = history.changes();
-  while (!work.is_spent()) {
-    work.charge_lookup();
-    std::size_t index = history.index_of(next_change_, key);
-    if (next_change_ > point_.revision &&
-        changes[index].previous_revision >= point_.first_undone()) {
-      next_change_ = changes[index].previous_revision;
-      continue;
+  std::size_t index = history.first_change_since(key, point_.first_undone(), last_change);
+  for (; changes[index].revision == point_.revision && changes[index].order < point_.operations;
+       ++index) {
+    work.charge_scan(key.size());
+    if (!history.has_repeat_change(index)) {
+      return history.value_after(index, current);
     }
-    const Revision revision = std::exchange(next_change_, {});
-    for (; revision == point_.revision && changes[index].order < point_.operations; ++index) {
-      if (!history.has_repeat_change(index)) {
-        return history.value_after(index, current);
-      }
-    }
-    return changes[index].old_value ? &*changes[index].old_value : nullptr;
   }
-  return std::nullopt;
+  return changes[index].old_value ? &*changes[index].old_value : nullptr;
 }
 
 void KeyCount::start(const StateMachine& store, WorkBudget& work) {

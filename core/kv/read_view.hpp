@@ -40,7 +40,7 @@ constexpr ResultBudget result_budget(bool is_paged) {
 }
 
 // Visits the keys that were in a range at a revision, in key order. Tombstones, keys that did not
-// exist yet and each step through a key's history count as work.
+// exist yet and each search in a key's history count as work.
 class KeyScan {
  public:
   KeyScan(const KeyRange& range, ReadPoint point) : range_(&range), point_(point) {}
@@ -51,19 +51,17 @@ class KeyScan {
   bool advance(const StateMachine& store, WorkBudget& work, const Callback& visit);
 
  private:
-  // Returns the value that `key` had at point_, or null if it did not exist. Returns nullopt if
-  // the budget was spent first. `last_change` is the revision of the key's latest change, and
-  // `current` its latest value or null.
-  std::optional<const VersionedValue*> find_old_value(const History& history,
-                                                      std::string_view key,
-                                                      Revision last_change,
-                                                      const VersionedValue* current,
-                                                      WorkBudget& work);
+  // Returns the value that `key` had at point_, or null if it did not exist. `last_change` is the
+  // revision of the key's latest change, and `current` its latest value or null.
+  const VersionedValue* find_old_value(const History& history,
+                                       std::string_view key,
+                                       Revision last_change,
+                                       const VersionedValue* current,
+                                       WorkBudget& work) const;
 
   const KeyRange* range_;
   ReadPoint point_;
   std::optional<SharedBytes> next_key_;  // Set after the first slice.
-  Revision next_change_;  // If not 0, the search in the history of next_key_ continues here.
 };
 
 // Counts the keys that were in a range at a revision. The key map counts its keys without visiting
@@ -237,20 +235,18 @@ bool KeyScan::advance(const StateMachine& store, WorkBudget& work, const Callbac
       }
       return true;
     }
-    const Revision last_change = is_deleted ? tombstone->second : item->versioned.mod_revision;
-    const VersionedValue* current = is_deleted ? nullptr : &item->versioned;
-    std::optional<const VersionedValue*> value;
-    if (!work.is_spent()) {
-      value = last_change < first_undone ? current
-                                         : find_old_value(history, key, last_change, current, work);
-    }
-    if (!value) {
+    if (work.is_spent()) {
       next_key_ = key;
       return false;
     }
+    const Revision last_change = is_deleted ? tombstone->second : item->versioned.mod_revision;
+    const VersionedValue* value = is_deleted ? nullptr : &item->versioned;
+    if (last_change >= first_undone) {
+      value = find_old_value(history, key, last_change, value, work);
+    }
     work.charge_scan(key.size());
-    store.verify(key, *value);
-    if (*value != nullptr && !visit(key.view(), **value)) {
+    store.verify(key, value);
+    if (value != nullptr && !visit(key.view(), *value)) {
       return true;
     }
     if (is_deleted) {

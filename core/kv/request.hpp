@@ -161,6 +161,9 @@ struct WatchRequest {
   // so that no step takes long. The caller must join them before it delivers any event.
   bool accepts_parts = false;
   std::uint64_t resume_at = 0;  // Where the previous part of `start_revision` ended, or 0.
+  // The sender holds on to much of the store. The watch fails with `unavailable` as soon as the
+  // member needs that memory for a received snapshot.
+  bool ends_with_store = false;
 };
 
 // Loads values that an earlier response of the same member returned unloaded. The response is a

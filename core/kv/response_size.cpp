@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <memory>
 #include <numeric>
 #include <variant>
 
@@ -17,7 +18,11 @@ class ReadEstimator {
  public:
   explicit ReadEstimator(const StateMachine& store) : store_(store) {}
 
-  std::uint64_t of_key(const std::string& key) const {
+  std::uint64_t of_key(const std::string& key) {
+    if (work_.is_spent()) {
+      return StateMachine::range_bytes_max;
+    }
+    work_.charge_scan();
     const VersionedValue* found = store_.find(key);
     return found != nullptr ? found->value.size() : 0;
   }
@@ -33,17 +38,22 @@ class ReadEstimator {
     if (revision == current && is_one_key(range)) {
       return of_key(range.from);
     }
+    if (work_.is_spent()) {
+      return StateMachine::range_bytes_max;
+    }
+    work_.charge_scan();
     std::uint64_t bytes = 0;
     std::uint64_t keys = 0;
     bool is_cut_short = options.mode == RangeMode::count;
     if (!is_cut_short) {
-      KeyScan(range, {revision})
-          .advance(store_, work_, [&](std::string_view key, const VersionedValue& versioned) {
-            ++keys;
-            is_cut_short = options.limit != 0 && keys > options.limit;
-            bytes += is_cut_short ? 0 : approximate_bytes(key, versioned);
-            return !is_cut_short;
-          });
+      // On the stack, GCC wrongly reports that the scan's optional key is uninitialized.
+      const auto scan = std::make_unique<KeyScan>(range, ReadPoint{revision});
+      scan->advance(store_, work_, [&](std::string_view key, const VersionedValue& versioned) {
+        ++keys;
+        is_cut_short = options.limit != 0 && keys > options.limit;
+        bytes += is_cut_short ? 0 : approximate_bytes(key, versioned);
+        return !is_cut_short;
+      });
     }
     if (is_cut_short && options.mode != RangeMode::keys) {
       KeyCount(range, {revision}).advance(store_, work_);

@@ -8,6 +8,7 @@
 #include "core/kv/state_machine.hpp"
 
 #include <deque>
+#include <memory>
 #include <optional>
 #include <string_view>
 #include <variant>
@@ -52,16 +53,21 @@ struct SnapshotDelta {
   StateRecordChanges records{};  // The changes to sessions, leases and users.
 };
 
-// One chunk of a full snapshot that is being written to disk, such as one that the leader sends to
-// a follower. After the last chunk, the new snapshot replaces the one on disk.
+// One chunk of a full snapshot that is being written beside the one on disk.
 struct SnapshotChunk {
+  // Unless it comes from the leader, the last chunk replaces the snapshot on disk.
+  enum class Source : std::uint8_t {
+    backup,
+    rewrite,  // The member's own state, whose large values stay in their files.
+    leader,   // Nothing of it stays in memory. A SnapshotLoad follows the last chunk.
+  };
+
   bool first = false;                // Starts a new snapshot and discards any incomplete one.
   std::vector<StateRecord> records;  // Sessions, leases and users.
   std::vector<KeyValue> kvs;         // Keys as they were before the history begins.
   std::optional<SnapshotMetadata> metadata;  // Set only in the last chunk.
   std::vector<KeyVersion> changes{};  // The next part of the history, which is loaded after `kvs`.
-  // The snapshot is the member's own state, whose large values stay in their files.
-  bool is_rewrite = false;
+  Source source = Source::backup;
   // In the first chunk of a large snapshot, a low estimate of the size of the whole state. Without
   // room for that, nothing is written.
   std::uint64_t state_bytes = 0;
@@ -73,9 +79,28 @@ struct RestoredValues {
   std::vector<Value> values;
 };
 
-// A background write to the snapshot on disk: an incremental save, one chunk of a full snapshot, or
-// restored values. Each write is atomic.
-using SnapshotWrite = std::variant<SnapshotDelta, SnapshotChunk, RestoredValues>;
+// The installation of the leader's snapshot, all of whose chunks are durable. The writer frees
+// `old_store`, loads and verifies the new state, and only then replaces the snapshot on disk.
+struct SnapshotLoad {
+  SnapshotMetadata metadata;
+  Digest history_digest{};  // The expected History::digest(), or 0 if the leader has sent none.
+  StateMachine old_store{};
+
+  // The writer sets one of these. After an error, the old snapshot is still on disk, but must be
+  // opened again before it is written to.
+  std::optional<Snapshot> result{};
+  std::string error{};
+
+  bool matches_history(const StateMachine& store) const {
+    return history_digest == Digest{} || history_digest == store.history().digest();
+  }
+};
+
+using SharedSnapshotLoad = std::shared_ptr<SnapshotLoad>;
+
+// A background write to the snapshot on disk. Each write is atomic.
+using SnapshotWrite =
+    std::variant<SnapshotDelta, SnapshotChunk, RestoredValues, SharedSnapshotLoad>;
 
 // Encodes snapshot metadata in the format used on disk and in snapshot transfers.
 void write_snapshot_metadata(ByteWriter& out, const SnapshotMetadata& metadata);

@@ -309,14 +309,15 @@ KeyValueMap StateMachine::read_view(const NodeId& reader, std::uint64_t bytes_ma
   return view->second.next(*this, bytes_max);
 }
 
-bool StateMachine::discard_batch(std::uint64_t count) {
-  if (!history_.discard_batch(count)) {
-    return false;
-  }
-  for (; count > 0 && keys_.size() > 0; --count) {
-    keys_.erase_last();
-  }
-  return keys_.size() == 0;
+StateMachine StateMachine::release_contents() {
+  StateMachine contents = std::exchange(*this, {});
+  make_cell = contents.make_cell;
+  revision_ = contents.revision_;
+  history_.compact(contents.history_.compacted());
+  auth_ = contents.auth_;
+  version_ = contents.version_;
+  quota_ = contents.quota_.without_records();
+  return contents;
 }
 
 bool SnapshotView::needs(std::string_view key) const {

@@ -357,10 +357,10 @@ class StateMachine {
   // Returns true once read_view() has returned all keys for `reader`. Requires: has_view(reader).
   bool is_view_finished(const NodeId& reader) const { return views_.at(reader).finished(); }
 
-  // Frees up to `count` history changes and `count` keys, so that a large obsolete store can be
-  // destroyed in steps without stalling the replica. Returns true if none remain. Afterward the
-  // store must not be read or written.
-  bool discard_batch(std::uint64_t count);
+  // Moves the whole store into the result. This object keeps only what the member reports about
+  // itself: the revisions, the users, the version and the quota's status. Its keys, history and
+  // leases must not be read afterward.
+  StateMachine release_contents();
 
  private:
   friend class TxnExecution;

@@ -57,8 +57,8 @@ struct Options {
   // incarnation, so all servers may use the same value.
   std::uint64_t seed = 0;
 
-  // Returns the size up to which the log is kept for a follower that is receiving a snapshot or
-  // catching up after one.
+  // Returns the size up to which the log is kept for a follower that is slow, has been away
+  // briefly, or is receiving a snapshot.
   std::uint64_t follower_log_bytes_max() const {
     return 10 * (snapshot_bytes_max + trailing_bytes_max);
   }

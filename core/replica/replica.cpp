@@ -59,6 +59,25 @@ bool has_disk_space_for(const kv::Request& request, DiskSpace space) {
          (use == DiskUse::reserve && space != DiskSpace::none);
 }
 
+// Returns the response after which a watch repeats its request.
+kv::WatchResponse without_progress(const kv::WatchRequest& request) {
+  return {{.events = {},
+           .next_revision = request.start_revision,
+           .is_part = request.resume_at != 0,
+           .resume_at = request.resume_at}};
+}
+
+// How long a read runs beyond its deadline before it asks again whether its client waits.
+constexpr Duration read_extension = std::chrono::milliseconds(100);
+
+// Returns true if only reading on this member remains of `request`, and its client still waits.
+bool is_awaited_read(const PendingRequest& request, Instant now) {
+  const bool is_reading =
+      std::holds_alternative<phase::Collecting>(request.phase) ||
+      (std::holds_alternative<phase::Scanning>(request.phase) && is_read_only(request.request));
+  return is_reading && request.is_awaited && request.is_awaited(now);
+}
+
 }  // namespace
 
 // The coordinator. It owns the components, routes each input and request to one of them, and fixes
@@ -74,6 +93,9 @@ class Replica::Impl {
   const raft::Raft& raft() const { return raft_; }
 
   const kv::StateMachine& store() const { return state_.store(); }
+
+  std::uint64_t store_memory_bytes() const;
+  std::uint64_t estimate_response_bytes(const kv::Request& request) const;
 
   bool relocate(std::uint64_t part) { return state_.store().relocate(part); }
 
@@ -138,6 +160,7 @@ class Replica::Impl {
                           GuardedRequest&& guarded);
   std::optional<kv::Error> check_admission(const kv::Request& request) const;
   bool awaits_voters() const;
+  bool needs_released_history(const kv::Request& request) const;
   bool must_hold(const kv::Request& request) const;
   void dispatch(StepContext& ctx, PendingId pending_id);
   void dispatch_queued(StepContext& ctx);
@@ -422,7 +445,27 @@ kv::StatusResponse Replica::Impl::status(Instant now) const {
   return response;
 }
 
+// The reads that wait for a snapshot all run at once, and their size is unknown until then.
+std::uint64_t Replica::Impl::estimate_response_bytes(const kv::Request& request) const {
+  const bool reads_keys = std::holds_alternative<kv::GetRequest>(request) ||
+                          std::holds_alternative<kv::RangeRequest>(request) ||
+                          std::holds_alternative<kv::TxnRequest>(request);
+  if (!state_.is_loaded() && reads_keys && is_read_only(request)) {
+    return kv::StateMachine::range_bytes_max;
+  }
+  return kv::estimate_response_bytes(state_.store(), request);
+}
+
+std::uint64_t Replica::Impl::store_memory_bytes() const {
+  const kv::Quota& quota = state_.store().quota();
+  return std::max(quota.status().memory_bytes + quota.pinned().memory,
+                  snapshot_receiver_.memory_bytes());
+}
+
 bool Replica::Impl::is_caught_up() const {
+  if (!state_.is_loaded()) {
+    return false;
+  }
   const Index commit = raft_.commit_index();
   const std::optional<Index> leader_commit =
       raft_.is_leader() ? commit : raft_.recent_leader_commit();
@@ -766,7 +809,8 @@ void Replica::Impl::on_client_request(StepContext& ctx, ClientRequest client_req
                          .deadline = client_request.deadline,
                          .op_id = std::move(client_request.op_id),
                          .guard = std::move(client_request.guard),
-                         .author = std::move(client_request.author)};
+                         .author = std::move(client_request.author),
+                         .is_awaited = std::move(client_request.is_awaited)};
   if (recorder_.is_full_trace() && request.op_id.empty()) {
     request.op_id =
         recorder_
@@ -811,11 +855,17 @@ bool Replica::Impl::awaits_voters() const {
   return raft_.configuration().awaits_voters() || (self != nullptr && self->is_pending_voter());
 }
 
+bool Replica::Impl::needs_released_history(const kv::Request& request) const {
+  const auto* watch = std::get_if<kv::WatchRequest>(&request);
+  return !state_.is_loaded() && watch != nullptr && watch->start_revision != Revision{} &&
+         watch->start_revision <= state_.store().revisions().current;
+}
+
 // A read of the users does not wait for added voters, because removing such a voter needs it.
 bool Replica::Impl::must_hold(const kv::Request& request) const {
   const RequestTraits traits = traits_of(request);
   if (traits.route == Route::local) {
-    return !has_recovered_;
+    return !has_recovered_ || needs_released_history(request);
   }
   const bool reads_keys = traits.route == Route::read_index && traits.subject == Subject::keys;
   return (traits.access == Access::writes || reads_keys) && awaits_voters();
@@ -988,13 +1038,14 @@ void Replica::Impl::advance(StepContext& ctx, bool is_tick) {
   advance_recovery();
   has_caught_up_ = has_caught_up_ || has_recovered_ || is_caught_up();
   respond_to_watches(ctx, watches_.notify(now, leader_.is_lost()));
-  lessor_.advance(ctx, may_serve);
+  const bool trusts_state = may_serve && state_.is_loaded();
+  lessor_.advance(ctx, trusts_state);
   const kv::History& history = state_.store().history();
   const std::uint64_t history_bytes = history.bytes();
-  if (may_serve) {
+  if (trusts_state) {
     compactor_.advance(ctx, oldest_pinned_revision(now));
     quota_.advance(ctx);
-  } else {
+  } else if (state_.is_loaded()) {
     compactor_.free_compacted(oldest_pinned_revision(now));
   }
   // has_discard_backlog() does not cover the old values of the compacted revision.
@@ -1011,9 +1062,13 @@ void Replica::Impl::advance(StepContext& ctx, bool is_tick) {
   }
   forwarder_.release_responses(
       ctx, leader_.contact() == LeaderContact::present && !snapshot_receiver_.is_receiving());
-  txn_results_.advance(ctx, options_.apply_slice_work, is_tick);
+  if (state_.is_loaded()) {
+    txn_results_.advance(ctx, options_.apply_slice_work, is_tick);
+  } else {
+    respond_to_watches(ctx, watches_.on_store_released());
+  }
   membership_.advance(ctx);
-  if (has_held_requests_ && has_recovered_ && !awaits_voters()) {
+  if (has_held_requests_ && has_recovered_ && state_.is_loaded() && !awaits_voters()) {
     has_held_requests_ = false;
     dispatch_queued(ctx);
   }
@@ -1023,8 +1078,8 @@ void Replica::Impl::advance(StepContext& ctx, bool is_tick) {
   expire_requests(ctx);
   recheck_delayed_writes(ctx);
   proposer_.advance(ctx);
-  if (state_.index() >= last_applicable() && !txn_results_.has_work() &&
-      !snapshot_sender_.has_work()) {
+  const bool reads_results = state_.is_loaded() && txn_results_.has_work();
+  if (state_.index() >= last_applicable() && !reads_results && !snapshot_sender_.has_work()) {
     next_slice_.reset();
   } else if (is_tick || !next_slice_) {
     next_slice_ = now + options_.apply_slice_pause;
@@ -1037,6 +1092,13 @@ void Replica::Impl::advance_snapshots(StepContext& ctx) {
     rewriter_.cancel();
   }
   snapshot_receiver_.advance(ctx);
+  // Its log may have caught up during the load, but a leader without a store answers nothing.
+  if (!state_.is_loaded()) {
+    raft_.set_takeover(raft::Raft::Takeover::never);
+    if (raft_.is_leader() && !raft_.is_transferring()) {
+      raft_.transfer_leadership(ctx, std::nullopt);
+    }
+  }
   const bool is_replacing = snapshot_receiver_.replacement_index().has_value();
   if (!is_replacing && !snapshot_receiver_.is_receiving()) {
     if (!rewriter_.is_active()) {
@@ -1211,7 +1273,12 @@ void Replica::Impl::on_leader_view_changed(StepContext& ctx, const LeaderView& p
 }
 
 void Replica::Impl::expire_requests(StepContext& ctx) {
+  const std::size_t scanning = pending_.count_in_phase<phase::Scanning>();
   for (const PendingId pending_id : pending_.expired(ctx.now.mono)) {
+    if (is_awaited_read(pending_.at(pending_id), ctx.now.mono)) {
+      pending_.set_deadline(pending_id, ctx.now.mono + read_extension);
+      continue;
+    }
     const RequestTraits traits = traits_of(pending_.at(pending_id).request);
     // A client waits for the users before its own request is submitted.
     const bool reads_users = traits.subject == Subject::users && traits.access == Access::reads;
@@ -1220,9 +1287,19 @@ void Replica::Impl::expire_requests(StepContext& ctx) {
     } else if (!has_recovered_ && (traits.route == Route::local || reads_users)) {
       responder_.respond(
           ctx, pending_id, unavailable_error(assess(ctx.now.mono).admission_state()));
+    } else if (const kv::Request& request = pending_.at(pending_id).request;
+               needs_released_history(request)) {
+      responder_.respond(ctx, pending_id, without_progress(std::get<kv::WatchRequest>(request)));
+    } else if (!state_.is_loaded() && traits.route == Route::local) {
+      responder_.respond(ctx, pending_id, loading_snapshot_error());
     } else {
       responder_.respond_timed_out(ctx, pending_id, leader_.view().has_leader());
     }
+  }
+  if (pending_.count_in_phase<phase::Scanning>() < scanning) {
+    read_views_.drop_ended_loads();
+    std::erase_if(input_loads_,
+                  [this](const auto& load) { return !pending_.contains(load.second); });
   }
 }
 
@@ -1277,10 +1354,12 @@ Configuration Replica::peers_to_connect() const { return impl_->raft().peers_to_
 kv::StatusResponse Replica::status(Instant now) const { return impl_->status(now); }
 
 std::uint64_t Replica::estimate_response_bytes(const kv::Request& request) const {
-  return kv::estimate_response_bytes(impl_->store(), request);
+  return impl_->estimate_response_bytes(request);
 }
 
 const kv::StateMachine& Replica::store() const { return impl_->store(); }
+
+std::uint64_t Replica::store_memory_bytes() const { return impl_->store_memory_bytes(); }
 
 const kv::AuthRecord& Replica::auth() const { return impl_->store().auth(); }
 

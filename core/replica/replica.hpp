@@ -66,6 +66,7 @@
 //   * A member starts from its last snapshot, which is older than what it has served before. It is
 //     therefore *recovering* until a leader has brought it up to date (has_recovered()), and holds
 //     local reads, watches and reads of the users until then. It still reports its status.
+//   * While it loads a received snapshot, a member has no store. Reads and watches wait for it.
 //   * A member whose state cannot be trusted is recovering too, and refuses all requests for data.
 //   * A member serves a linearizable read only after a quorum has confirmed the leader, and after
 //     it has applied the read index. Only such a confirmed leader renews a lease.
@@ -121,6 +122,10 @@ class Replica {
   bool has_recovered() const;
   // Returns this member's applied state, which changes with each step.
   const kv::StateMachine& store() const;
+  // Returns the memory (kv::Cost::memory) of the store with its pinned history or, if that is more,
+  // of the snapshot that is about to replace it.
+  std::uint64_t store_memory_bytes() const;
+
   // Returns the approximate size of what `request` would read from this member's applied state; see
   // kv::estimate_response_bytes().
   std::uint64_t estimate_response_bytes(const kv::Request& request) const;

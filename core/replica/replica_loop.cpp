@@ -96,6 +96,17 @@ void for_each_value(kv::Response& response, Visit visit) {
   ValueWalk<Visit>{visit}(response);
 }
 
+// Asking whether a client waits can take a system call, so the result does that only at intervals.
+auto rate_limited(std::function<bool(Instant)> is_awaited) {
+  return [ask = std::move(is_awaited), next = Instant::min()](Instant now) mutable {
+    if (now < next) {
+      return true;
+    }
+    next = now + std::chrono::milliseconds(50);
+    return !ask || ask(now);
+  };
+}
+
 }  // namespace
 
 Loop::Loop(Replica& replica, Callbacks callbacks)
@@ -120,6 +131,30 @@ void Loop::finish_load(const ValuesLoaded& loaded) {
     respond_with(loaded);
   } else {
     step_replica(loaded);
+  }
+  drop_unawaited_loads();
+}
+
+void Loop::drop_unawaited_loads() {
+  if (loading_responses_.empty()) {
+    return;
+  }
+  const Instant now = callbacks_.now().mono;
+  std::vector<kv::SharedValueLoad> unawaited;
+  for (const auto& [load, response] : loading_responses_) {
+    if (!response.is_awaited(now)) {
+      unawaited.push_back(load);
+    }
+  }
+  for (const kv::SharedValueLoad& load : unawaited) {
+    ClientResponse response = std::move(loading_responses_.extract(load).mapped());
+    const std::string message = "the request timed out while its values waited for the disk";
+    if (response.is_write) {
+      response.body = kv::UnknownOutcome{"the transaction was applied, but " + message};
+    } else {
+      response.body = kv::Error{kv::ErrorCode::busy, message + "; try again later"};
+    }
+    callbacks_.respond(std::move(response));
   }
 }
 
@@ -198,6 +233,7 @@ void Loop::respond(ClientResponse&& response) {
     return callbacks_.respond(std::move(response));
   }
   auto load = std::make_shared<kv::ValueLoad>(kv::ValueLoad{std::move(missing)});
+  response.is_awaited = rate_limited(std::move(response.is_awaited));
   loading_responses_.emplace(load, std::move(response));
   callbacks_.load_values(std::move(load));
 }

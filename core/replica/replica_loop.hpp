@@ -87,6 +87,7 @@ class Loop {
   void respond(ClientResponse&& response);
 
   void respond_with(const ValuesLoaded& loaded);
+  void drop_unawaited_loads();
   void start_batch();
   void finish_batch(Duration elapsed);
 

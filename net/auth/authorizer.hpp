@@ -22,8 +22,9 @@ class AuthContext;
 // Why a request is made, which affects how it is scheduled under load.
 enum class RequestPurpose : std::uint8_t {
   ordinary,
-  next_page,  // Continues a read at its pinned revision.
-  cleanup,    // Undoes an earlier request, and is executed even if the connection has closed.
+  next_page,    // Continues a read at its pinned revision.
+  urgent_page,  // The same for a read that holds memory until it ends, and so cannot wait for more.
+  cleanup,      // Undoes an earlier request, and is executed even if the connection has closed.
 };
 
 // Metadata that accompanies a client's request to the replica, for tracing, latency metrics,
@@ -35,8 +36,10 @@ struct RequestOrigin {
   std::shared_ptr<net::ClientAccount> account{};
   RequestPurpose purpose = RequestPurpose::ordinary;
   // How long the client itself waits. Until then, the time that the request spends in a queue that
-  // advances does not count toward its deadline.
+  // advances, or in the slices of a read, does not count toward its deadline.
   Instant client_deadline{};
+  // Expires when the client cancels its call. nullopt if the client can only disconnect.
+  std::optional<std::weak_ptr<const void>> call{};
   // Set by AuthContext when it allows the request. Lets the replica reject the request if the users
   // and roles have changed since then.
   std::optional<kv::AuthGuard> guard{};
@@ -131,7 +134,7 @@ class Authorizer {
     callbacks_.send_to_replica(
         kv::ValuesRequest{std::move(values)},
         now() + std::chrono::hours(1),
-        {.op_id = {}, .account = std::move(account), .purpose = RequestPurpose::next_page},
+        {.op_id = {}, .account = std::move(account), .purpose = RequestPurpose::urgent_page},
         std::move(done));
   }
 

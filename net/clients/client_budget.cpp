@@ -36,6 +36,8 @@ constexpr ResourceAmounts modest_amounts{.memory = 256 << 10,
                                          .requests = 2,
                                          .request_bytes = 16 << 10};
 
+constexpr std::size_t latecomers_max = 16;
+
 constexpr std::chrono::milliseconds throttle_pause{100};
 constexpr std::chrono::milliseconds throttle_resume{2};
 
@@ -201,8 +203,14 @@ ClientAccount::~ClientAccount() {
   budget_->unlink(*this);
 }
 
-const ConnectionShares& ClientAccount::shares() const {
-  return budget_->options_.connection_shares;
+// The other two shares are buffers, which need not grow.
+ConnectionShares ClientAccount::shares() const {
+  ConnectionShares shares = budget_->options_.connection_shares;
+  shares.small_call_bytes = budget_->scaled(shares.small_call_bytes);
+  shares.large_call_bytes = budget_->scaled(shares.large_call_bytes);
+  shares.large_watch_bytes = budget_->scaled(shares.large_watch_bytes);
+  shares.watch_response_bytes = budget_->scaled(shares.watch_response_bytes);
+  return shares;
 }
 
 std::int64_t ClientAccount::add(std::size_t counter, std::int64_t delta) {
@@ -258,13 +266,17 @@ void ClientAccount::identify(std::string_view user, Trust trust) {
     user_id_ = std::hash<std::string_view>{}(user);
   }
   budget_->link(*this);
-  if (!was_anonymous) {
+  if (was_anonymous) {
+    for (std::size_t counter = 0; counter < counter_count; ++counter) {
+      budget_->move_counter(*this, counter, ClientBudget::authenticated_sum);
+    }
+  }
+  if (is_closed_) {
     return;
   }
-  for (std::size_t counter = 0; counter < counter_count; ++counter) {
-    budget_->move_counter(*this, counter, ClientBudget::authenticated_sum);
-  }
-  if (!is_closed_ && !budget_->admit_connection(*this)) {
+  if (!budget_->admit_to_memory(*this)) {
+    budget_->evict(*this, Resource::memory);
+  } else if (was_anonymous && !budget_->admit_connection(*this)) {
     budget_->evict(*this, Resource::connections);
   }
 }
@@ -282,6 +294,9 @@ Charge ClientAccount::charge(Resource resource, std::size_t amount) {
 }
 
 Charge ClientAccount::try_charge(Resource resource, std::size_t amount) {
+  if (resource == Resource::watches && !budget_->admit_watch(*this)) {
+    return {};
+  }
   const ClientBudget::Sum sum = ClientBudget::sum_of(*this);
   const bool is_plentiful = budget_->used(sum, resource) + amount <=
                             uncontended_amount(resource, budget_->limit(sum, resource));
@@ -290,6 +305,19 @@ Charge ClientAccount::try_charge(Resource resource, std::size_t amount) {
   }
   add(counter_of(resource), static_cast<std::int64_t>(amount));
   return {shared_from_this(), counter_of(resource), amount};
+}
+
+bool ClientAccount::has_room_for(std::size_t bytes) {
+  return trust_ == Trust::anonymous || budget_->has_room_for(*this, bytes);
+}
+
+bool ClientAccount::can_allocate(std::size_t bytes) {
+  if (has_room_for(bytes)) {
+    return static_cast<bool>(try_charge(Resource::memory, bytes));
+  }
+  const std::lock_guard lock(budget_->mutex_);
+  budget_->record_refusal(*this, Resource::memory);
+  return false;
 }
 
 // An operation of three fields and seven bytes exists as a message, in two copies of the request,
@@ -348,6 +376,7 @@ void ClientAccount::close() {
   if (!is_closed_.exchange(true)) {
     on_evicted_.swap(callback);
     add(counter_of(Resource::connections), -1);
+    budget_->latecomers_.remove(this);
   }
 }
 
@@ -363,6 +392,9 @@ std::string ClientAccount::describe_refusal(Resource resource) const {
   const std::string& flag = budget_->options_.flag;
   const bool is_adjustable = !flag.empty() && grows_with_memory(resource);
   const std::string advice = is_adjustable ? ", or raise " + flag : "";
+  if (resource == Resource::watches && budget_->is_latecomer(*this)) {
+    return "there is no memory for more clients; try again later" + advice;
+  }
   return fmt::format(
       "clients have reached the limit of {}, and this client is among the largest "
       "consumers; try again later{}",
@@ -379,9 +411,12 @@ std::shared_ptr<ClientAccount> ClientBudget::open_account(std::string_view remot
       shared_from_this(), remote, is_anonymous ? Trust::anonymous : Trust::user);
   const std::lock_guard lock(mutex_);
   account->on_evicted_ = std::move(on_evicted);
+  if (!account->is_evicted_ && !admit_to_memory(*account)) {
+    record_refusal(*account, Resource::memory);
+    return nullptr;
+  }
   if (account->is_evicted_ || !admit_connection(*account)) {
-    ++refusals_.connections;
-    log_shortage(*account, Resource::connections, "refused");
+    record_refusal(*account, Resource::connections);
     return nullptr;
   }
   return account;
@@ -425,10 +460,37 @@ SharedOutput ClientBudget::share(std::string bytes) {
   };
 
   const auto counted = std::make_shared<CountedBytes>(shared_from_this(), std::move(bytes));
-  if (used(authenticated_sum, Resource::memory) > options_.limits.memory) {
+  if (used(authenticated_sum, Resource::memory) > limit(authenticated_sum, Resource::memory)) {
     enforce(authenticated_sum, Resource::memory);
   }
   return {counted, &counted->bytes()};
+}
+
+void ClientBudget::set_spare_memory(std::size_t bytes) {
+  const std::size_t previous = spare_memory_;
+  if (bytes == previous) {
+    return;
+  }
+  spare_memory_ = bytes;
+  if (bytes < previous && is_crowded()) {
+    evict_crowd();
+    enforce(authenticated_sum, Resource::memory);
+  }
+}
+
+ResourceAmounts ClientBudget::limits() const {
+  ResourceAmounts result;
+  for (std::size_t counter = 0; counter < resource_count; ++counter) {
+    const auto resource = static_cast<Resource>(counter);
+    result[resource] = limit(authenticated_sum, resource);
+  }
+  return result;
+}
+
+// The difference is room for the requests of the admitted clients.
+std::size_t ClientBudget::admission_limit() const {
+  const std::size_t maximum = limit(authenticated_sum, Resource::memory);
+  return uncontended_amount(Resource::memory, maximum) - options_.limits.memory / 8;
 }
 
 ClientBudgetStats ClientBudget::stats() const {
@@ -478,7 +540,23 @@ std::size_t ClientBudget::used(Sum sum, Resource resource) const {
 }
 
 std::size_t ClientBudget::limit(Sum sum, Resource resource) const {
-  return (sum == anonymous_sum ? options_.anonymous_limits : options_.limits)[resource];
+  if (sum == anonymous_sum) {
+    return options_.anonymous_limits[resource];
+  }
+  const std::size_t guaranteed = options_.limits[resource];
+  if (resource == Resource::memory) {
+    return guaranteed + spare_memory_;
+  }
+  return grows_with_memory(resource) ? scaled(guaranteed) : guaranteed;
+}
+
+std::size_t ClientBudget::scaled(std::size_t amount) const {
+  const double per_byte = static_cast<double>(amount) / static_cast<double>(options_.limits.memory);
+  return amount + static_cast<std::size_t>(per_byte * static_cast<double>(spare_memory_));
+}
+
+bool ClientBudget::is_crowded() const {
+  return used(authenticated_sum, Resource::memory) > admission_limit();
 }
 
 // ---- Decisions under contention ----
@@ -515,10 +593,37 @@ bool ClientBudget::admit(ClientAccount& account, Resource resource, std::size_t 
             : is_modest && sum == anonymous_sum && wanted <= 4 * maximum;
   }
   if (!is_admitted && !is_small_admin) {
-    ++refusals_[resource];
-    log_shortage(account, resource, "refused");
+    record_refusal(account, resource);
   }
   return is_admitted || is_small_admin;
+}
+
+bool ClientBudget::has_room_for(const ClientAccount& account, std::size_t bytes) {
+  constexpr std::chrono::seconds patience{2};
+  const std::size_t maximum = limit(authenticated_sum, Resource::memory);
+  const std::size_t total = used(authenticated_sum, Resource::memory);
+  const std::size_t uncontended = uncontended_amount(Resource::memory, maximum);
+  const bool is_full = total > uncontended + maximum / 32;
+  if (!is_full) {
+    full_since_ = Clock::time_point::max();
+  }
+  // A crowd may never leave more room than this; see evict_crowd().
+  if (total + std::min(bytes, options_.limits.memory / 16) <= uncontended) {
+    return true;
+  }
+  const std::lock_guard lock(mutex_);
+  const bool has_dominant_rival = find_rival(account, Resource::memory, maximum / 4) != Rival::none;
+  const bool is_modest = account.held(Resource::memory) + bytes <= modest_amounts.memory;
+  const bool is_small_admin =
+      account.trust_ == Trust::admin && account.user_node_->held.memory <= maximum / 16;
+  if (!is_full) {
+    return has_dominant_rival || is_modest || is_small_admin;
+  }
+  const Clock::time_point now = Clock::now();
+  const Clock::time_point since = std::min(full_since_.load(), now);
+  full_since_ = since;
+  const bool is_among_large = is_modest && pools_[authenticated_sum].modest_memory < maximum / 2;
+  return is_small_admin || ((has_dominant_rival || is_among_large) && now - since >= patience);
 }
 
 bool ClientBudget::is_among_largest(const ClientAccount& account) {
@@ -544,6 +649,65 @@ void ClientBudget::enforce(Sum sum, Resource resource) {
   if (const std::size_t total = used(sum, resource); total > ceiling) {
     evict_rivals(sum, nullptr, Rival::user, resource, total - ceiling + maximum / 64);
   }
+}
+
+// Modest connections are never throttled or refused, so only an eviction gets back the room for
+// large requests once a lower limit has let them take half of it.
+void ClientBudget::evict_crowd() {
+  const std::lock_guard lock(mutex_);
+  tally(authenticated_sum, true);
+  const std::size_t crowd = pools_[authenticated_sum].modest_memory;
+  const std::size_t allowed = admission_limit();
+  if (crowd > allowed + options_.limits.memory / 16) {
+    evict_rivals(authenticated_sum, nullptr, Rival::user, Resource::memory, crowd - allowed);
+  }
+}
+
+bool ClientBudget::is_latecomer(const ClientAccount& account) const {
+  if (!is_crowded()) {
+    return false;
+  }
+  const std::lock_guard lock(mutex_);
+  return std::ranges::count(latecomers_, &account) > 0;
+}
+
+bool ClientBudget::admit_watch(const ClientAccount& account) {
+  if (!is_latecomer(account)) {
+    return true;
+  }
+  const std::lock_guard lock(mutex_);
+  record_refusal(account, Resource::memory);
+  return false;
+}
+
+bool ClientBudget::admit_to_memory(ClientAccount& account) {
+  if (!is_crowded()) {
+    latecomers_.clear();
+    return true;
+  }
+  if (account.trust_ == Trust::anonymous) {
+    return true;
+  }
+  latecomers_.remove(&account);
+  tally(authenticated_sum, false);
+  const std::size_t maximum = limit(authenticated_sum, Resource::memory);
+  const bool is_admin = account.trust_ == Trust::admin;
+  const bool is_small_admin = is_admin && account.user_node_->held.memory <= maximum / 16;
+  const bool can_others_give_way =
+      pools_[authenticated_sum].modest_memory < maximum / 2 ||
+      find_rival(account, Resource::memory, maximum / 16) != Rival::none;
+  if (is_small_admin || can_others_give_way) {
+    return true;
+  }
+  if (latecomers_.size() == latecomers_max) {
+    ClientAccount& oldest = *latecomers_.front();
+    if (!is_admin && Clock::now() < oldest.opened_at_ + options_.idle_eviction_after) {
+      return false;
+    }
+    evict(oldest, Resource::memory);
+  }
+  latecomers_.push_back(&account);
+  return true;
 }
 
 bool ClientBudget::admit_connection(ClientAccount& account) {
@@ -678,6 +842,7 @@ std::size_t ClientBudget::evict_from(budget_tree::Address& address,
 void ClientBudget::evict(ClientAccount& account, Resource scarce) {
   ensure(!account.is_evicted_, "a connection is evicted at most once");
   account.is_evicted_ = true;
+  latecomers_.remove(&account);
   for (std::size_t counter = 0; counter < ClientAccount::counter_count; ++counter) {
     if (counter == shared_counter || is_released_by_eviction(static_cast<Resource>(counter))) {
       move_counter(account, counter, evicted_sum);
@@ -688,6 +853,11 @@ void ClientBudget::evict(ClientAccount& account, Resource scarce) {
   if (account.on_evicted_) {
     account.on_evicted_(scarce);
   }
+}
+
+void ClientBudget::record_refusal(const ClientAccount& account, Resource scarce) {
+  ++refusals_[scarce];
+  log_shortage(account, scarce, "refused");
 }
 
 void ClientBudget::log_shortage(const ClientAccount& account,
@@ -753,6 +923,7 @@ void ClientBudget::tally(Sum sum, bool force) {
   }
   std::size_t accounts = 0;
   static_cast<budget_tree::Tally&>(pool) = {};
+  pool.modest_memory = 0;
   for (auto& [user_name, user] : pool.users) {
     static_cast<budget_tree::Tally&>(user) = {};
     for (auto& [address_name, address] : user.addresses) {
@@ -763,6 +934,9 @@ void ClientBudget::tally(Sum sum, bool force) {
           amounts.*resource_fields[counter] = account->held(static_cast<Resource>(counter));
         }
         add_child(address, amounts);
+        if (amounts.memory <= modest_amounts.memory) {
+          pool.modest_memory += amounts.memory;
+        }
       }
       accounts += address.accounts.size();
       add_child(user, address.held);

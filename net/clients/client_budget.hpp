@@ -31,6 +31,11 @@
 // * From three quarters of the memory limit, the largest consumers are throttled: their connections
 //   are read, and start new work, only for a moment every 100 ms. From seven eighths, they are
 //   refused more memory. At the limit, their connections are evicted (closed).
+// * Large requests and responses wait from seven eighths, so a burst of them evicts nobody. Small
+//   consumers go first, and displace a dominant one only if it releases nothing for two seconds.
+// * Many small clients could fill the memory without any being large. From admission_limit(), new
+//   connections are therefore latecomers, unless a larger consumer can give way. Latecomers cannot
+//   watch, and take turns in a few places, which lets an operator in even without authentication.
 // * At the limit for streams, watches or requests, the largest consumer is refused, while clients
 //   that hold less than half as much are served from a reserve of up to a quarter of the limit.
 //   When the reserve for streams or watches is used up, the largest consumer is evicted.
@@ -100,7 +105,7 @@ struct ConnectionShares {
 
 // The settings of a ClientBudget. A node derives its limits in net/service/overload.hpp.
 struct ClientBudgetOptions {
-  // The limits for all authenticated connections together.
+  // The limits for all authenticated connections together, without spare memory.
   ResourceAmounts limits{.memory = 448 << 20,
                          .connections = 16'384,
                          .streams = 200'000,
@@ -163,6 +168,7 @@ struct User : Tally {
 
 // All anonymous or all authenticated accounts.
 struct Pool : Tally {
+  std::size_t modest_memory = 0;  // Held by the connections that hold little: the crowd.
   std::map<std::string, User, std::less<>> users;
   std::chrono::steady_clock::time_point tally_expires_at{};
   // No eviction is attempted before this time, because the last attempt found no candidate.
@@ -220,7 +226,7 @@ class ClientAccount : public std::enable_shared_from_this<ClientAccount> {
 
   ClientBudget& budget() const { return *budget_; }
 
-  const ConnectionShares& shares() const;
+  ConnectionShares shares() const;
 
   // Returns the client's IPv4 address, or the /64 prefix of its IPv6 address, without the port.
   const std::string& address() const { return address_; }
@@ -258,6 +264,13 @@ class ClientAccount : public std::enable_shared_from_this<ClientAccount> {
   // Charge if the resource is scarce and this connection belongs to the largest consumer. The
   // caller then waits, or rejects the request with describe_refusal().
   Charge try_charge(Resource resource, std::size_t amount = 1);
+
+  // Returns true if work that needs `bytes` of memory should start now, and false if it should wait
+  // for the work of other connections to end. Thread-safe.
+  bool has_room_for(std::size_t bytes);
+
+  // Returns true if both has_room_for() and try_charge() allow `bytes` of memory. Charges nothing.
+  bool can_allocate(std::size_t bytes);
 
   // Like try_charge(), for the memory of a request with this many protobuf fields or JSON values,
   // from parsing until its response. A few fields are covered by the charge for the request itself.
@@ -377,6 +390,18 @@ class ClientBudget : public std::enable_shared_from_this<ClientBudget> {
 
   const ClientBudgetOptions& options() const { return options_; }
 
+  // Lets authenticated connections use `bytes` beyond options().limits.memory. The limits on
+  // streams and watches and the shares of a connection grow in proportion. A lower value than
+  // before evicts the largest consumers if the clients no longer fit. Cheap if the value stays the
+  // same.
+  void set_spare_memory(std::size_t bytes);
+
+  // Returns the current limits for authenticated connections.
+  ResourceAmounts limits() const;
+
+  // Returns the memory usage in bytes from which new clients are refused.
+  std::size_t admission_limit() const;
+
   ClientBudgetStats stats() const;
 
   // Returns a text such as "alice at 10.0.0.7, with 93%" for the client that holds the most of
@@ -401,10 +426,17 @@ class ClientBudget : public std::enable_shared_from_this<ClientBudget> {
   static Sum sum_of(const ClientAccount& account);
   std::size_t used(Sum sum, Resource resource) const;
   std::size_t limit(Sum sum, Resource resource) const;
+  // Returns `amount` enlarged by the same factor by which the spare memory enlarges the memory.
+  std::size_t scaled(std::size_t amount) const;
+  bool is_crowded() const;
+  bool is_latecomer(const ClientAccount& account) const;
+  bool admit_watch(const ClientAccount& account);
+  void evict_crowd();
 
   // Decides a try_charge() that exceeds the uncontended amount.
   bool admit(ClientAccount& account, Resource resource, std::size_t amount);
   bool is_among_largest(const ClientAccount& account);
+  bool has_room_for(const ClientAccount& account, std::size_t bytes);
   void enforce(Sum sum, Resource resource);
 
   // The remaining functions require the mutex.
@@ -415,6 +447,8 @@ class ClientBudget : public std::enable_shared_from_this<ClientBudget> {
   Rival find_rival(const ClientAccount& account, Resource resource, std::size_t amount);
   // Makes room for `account`, which has just been counted. Returns false if it has to give way.
   bool admit_connection(ClientAccount& account);
+  // Like admit_connection(), for the memory that the connection will need.
+  bool admit_to_memory(ClientAccount& account);
   // Evicts connections of the largest consumers at the level `rival`, as seen from `requester`,
   // until `needed` has been released. Returns false if no connection could be evicted.
   bool evict_rivals(
@@ -426,6 +460,7 @@ class ClientBudget : public std::enable_shared_from_this<ClientBudget> {
                          Resource resource,
                          std::size_t needed);
   void evict(ClientAccount& account, Resource scarce);
+  void record_refusal(const ClientAccount& account, Resource scarce);
   void log_shortage(const ClientAccount& account, Resource scarce, std::string_view consequence);
 
   const ClientBudgetOptions options_;
@@ -433,9 +468,13 @@ class ClientBudget : public std::enable_shared_from_this<ClientBudget> {
   // Signed, because a sum can be negative for a moment while an account moves.
   std::array<std::array<std::atomic<std::int64_t>, ClientAccount::counter_count>, sum_count>
       sums_{};
+  std::atomic<std::size_t> spare_memory_ = 0;
+  // Since when has_room_for() has had no room even for small consumers; max() while it has.
+  std::atomic<Clock::time_point> full_since_ = Clock::time_point::max();
 
   mutable std::mutex mutex_;
   std::array<budget_tree::Pool, 2> pools_;  // Indexed by anonymous_sum and authenticated_sum.
+  std::list<ClientAccount*> latecomers_;    // Oldest first. None is closed or evicted.
   ResourceAmounts evictions_;
   ResourceAmounts refusals_;
   std::array<Clock::time_point, resource_count> next_log_at_{};

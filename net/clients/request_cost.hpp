@@ -14,7 +14,8 @@ inline constexpr std::size_t small_request_bytes_max = 4 << 10;
 // connection charges them.
 inline constexpr std::size_t started_request_copies = 2;
 // While a request waits in the scheduler, its handler and its AuthContext hold further copies and
-// their own state. The scheduler charges them.
+// their own state. The scheduler charges them for a small request. For a larger one, the connection
+// does so in advance, while the request can still be held back.
 inline constexpr std::size_t waiting_request_copies = 4;
 inline constexpr std::size_t waiting_request_overhead_bytes = 2 << 10;
 

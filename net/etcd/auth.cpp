@@ -53,7 +53,7 @@ struct AuthCall {
       : context(service_context.shared_from_this()),
         respond(responder),
         op{service_context.auth_context(),
-           service_context.authorizer().now() + ServiceContext::request_timeout,
+           service_context.authorizer().now() + service_context.request_timeout(),
            [responder](const kv::Response& body) { responder(to_auth_status(body)); }} {}
 
   // Adds a header to `response` and sends it. The header is read without the client's credentials,

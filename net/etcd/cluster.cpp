@@ -185,7 +185,7 @@ void handle_member_list(ServiceContext& context,
   }
   auth::Authorizer& authorizer = context.authorizer();
   authorizer.refresh_state(
-      authorizer.now() + ServiceContext::request_timeout,
+      authorizer.now() + context.request_timeout(),
       [self = context.shared_from_this(), respond](const auth::AuthResult& failure) {
         if (failure) {
           respond(to_grpc_status(*failure));

@@ -44,8 +44,8 @@ void read_leases(ServiceContext& context,
                  ServiceContext::ResponseCallback done) {
   service::read_lease_pages(context.auth_context(),
                             std::move(request),
-                            ServiceContext::request_timeout,
-                            {.op_id = {}, .account = context.account()},
+                            context.request_timeout(),
+                            context.origin(auth::RequestPurpose::ordinary),
                             std::move(done));
 }
 

@@ -65,7 +65,7 @@ void withdraw_key(ServiceContext& context, const std::string& key, Revision revi
   context.submit(
       kv::TxnRequest{std::move(txn)},
       [](const replica::ClientResponse& /*response*/) {},
-      ServiceContext::request_timeout,
+      context.request_timeout(),
       auth::RequestPurpose::cleanup);
 }
 
@@ -146,8 +146,8 @@ void read_contenders(ServiceContext& context,
   };
   context.submit(std::move(request),
                  std::move(on_page),
-                 ServiceContext::request_timeout,
-                 is_first ? auth::RequestPurpose::ordinary : auth::RequestPurpose::next_page);
+                 context.request_timeout(),
+                 is_first ? auth::RequestPurpose::ordinary : auth::RequestPurpose::urgent_page);
 }
 
 // Like read_contenders(), and loads the value of the oldest one.

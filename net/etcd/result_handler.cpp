@@ -1,6 +1,7 @@
 #include "net/etcd/result_handler.hpp"
 
 #include "core/ensure.hpp"
+#include "net/clients/request_cost.hpp"
 
 #include <algorithm>
 #include <limits>
@@ -17,8 +18,15 @@ constexpr std::uint64_t response_bytes_max = std::numeric_limits<std::int32_t>::
 constexpr std::size_t piece_bytes_max = 512 << 10;
 // A page needs no quorum, but it may wait for the pages of many other reads.
 constexpr Duration page_timeout = std::chrono::seconds(30);
+// Reads that hold more do not wait for memory, because they could all wait for each other.
+constexpr std::size_t waiting_bytes_max = 16 << 10;
 // The HTTP/1.1 server does not notice a disconnect before the response starts.
 constexpr std::uint64_t pages_per_disconnect_check = 1024;
+
+// A response that holds keys cannot wait for memory, so it keeps room for its next piece.
+std::size_t room_for_piece(std::size_t held_bytes) {
+  return std::min(held_bytes, 2 * piece_bytes_max);
+}
 
 grpc::Status response_too_large_error() {
   return {grpc::StatusCode::resource_exhausted,
@@ -62,8 +70,10 @@ void ResultHandler::read_page(kv::Request request, PageCallback on_page) {
       fail(to_grpc_status(result.body));
     }
   };
-  context().submit(
-      std::move(request), if_alive(on_response), page_timeout, auth::RequestPurpose::next_page);
+  const auth::RequestPurpose purpose = response_encoder_.held_bytes() > waiting_bytes_max
+                                           ? auth::RequestPurpose::urgent_page
+                                           : auth::RequestPurpose::next_page;
+  context().submit(std::move(request), if_alive(on_response), page_timeout, purpose);
 }
 
 void ResultHandler::measure_response() {
@@ -103,6 +113,7 @@ void ResultHandler::send_next_piece() {
       std::min<std::uint64_t>({expected_bytes, response_encoder_.held_bytes(), piece_bytes_max}));
   RangeOutput* range = response_encoder_.encode(wire_format(), piece, piece_bytes_max);
   if (range != nullptr && piece.empty()) {
+    charge_response(false);
     return read_page(range->next_request(), [this, range](const kv::Response& page) {
       range->add_page(page);
       send_next_piece();
@@ -116,6 +127,9 @@ void ResultHandler::send_next_piece() {
   sent_bytes_ += piece.size();
   if (!response_encoder_.is_done()) {
     charge_response(false);
+    // The transport charges this piece until it has been sent.
+    const std::size_t room = room_for_piece(response_encoder_.held_bytes());
+    charge_.resize(charge_.amount() - std::min(room, piece.size()));
     awaits_transport_ = true;
     return send_encoded(grpc::MessagePiece{std::move(piece), is_first ? message_bytes_ : 0});
   }
@@ -131,11 +145,12 @@ void ResultHandler::send_next_piece() {
 }
 
 bool ResultHandler::charge_response(bool may_refuse) {
-  const std::size_t bytes = response_encoder_.held_bytes();
+  const std::size_t held = response_encoder_.held_bytes();
+  const std::size_t bytes = held + room_for_piece(held);
   if (!charge_) {
     charge_ = account().charge(net::Resource::memory, bytes);
-  } else if (may_refuse && bytes > charge_.amount() &&
-             !account().try_charge(net::Resource::memory, bytes - charge_.amount())) {
+  } else if (may_refuse && bytes > charge_.amount() + net::small_request_bytes_max &&
+             !account().can_allocate(bytes - charge_.amount())) {
     return false;
   }
   charge_.resize(bytes);

@@ -29,22 +29,32 @@ ServiceContext::ServiceContext(auth::Authorizer& authorizer, Options options)
 }
 
 std::shared_ptr<ServiceContext> ServiceContext::for_client(
-    std::shared_ptr<auth::AuthContext> client, Instant client_deadline) const {
+    std::shared_ptr<auth::AuthContext> client,
+    Instant client_deadline,
+    std::optional<std::weak_ptr<const void>> call) const {
   auto context = std::make_shared<ServiceContext>(*this);
   context->auth_context_ = std::move(client);
   context->client_deadline_ = client_deadline;
+  context->call_ = std::move(call);
   return context;
+}
+
+auth::RequestOrigin ServiceContext::origin(auth::RequestPurpose purpose) const {
+  return {.op_id = {},
+          .account = account(),
+          .purpose = purpose,
+          .client_deadline = client_deadline_,
+          .call = call_};
 }
 
 void ServiceContext::submit(kv::Request request,
                             ResponseCallback done,
-                            Duration timeout,
+                            std::optional<Duration> timeout,
                             auth::RequestPurpose purpose) {
-  auth_context_->authorize_and_send(
-      std::move(request),
-      authorizer_.now() + timeout,
-      {.op_id = {}, .account = account(), .purpose = purpose, .client_deadline = client_deadline_},
-      std::move(done));
+  auth_context_->authorize_and_send(std::move(request),
+                                    authorizer_.now() + timeout.value_or(request_timeout()),
+                                    origin(purpose),
+                                    std::move(done));
 }
 
 std::shared_ptr<service::WatchSet> ServiceContext::make_watch_set(

@@ -55,16 +55,20 @@ class ServiceContext : public std::enable_shared_from_this<ServiceContext> {
   // Receives the replica's response to a submitted request, which may be an error.
   using ResponseCallback = std::function<void(const replica::ClientResponse&)>;
 
-  // The default time limit for one request to the replica.
-  static constexpr Duration request_timeout = default_request_timeout;
+  // Returns how long a request waits for a quorum by default, which is as long as in etcd.
+  Duration request_timeout() const {
+    return default_request_timeout + 2 * options_.election_timeout;
+  }
 
   // Creates a context without a client. `authorizer` must outlive this object and its copies.
   ServiceContext(auth::Authorizer& authorizer, Options options);
 
   // Returns a copy of this context for the requests of `client`, which waits for its responses
-  // until `client_deadline`.
-  std::shared_ptr<ServiceContext> for_client(std::shared_ptr<auth::AuthContext> client,
-                                             Instant client_deadline = {}) const;
+  // until `client_deadline`, or until `call` expires.
+  std::shared_ptr<ServiceContext> for_client(
+      std::shared_ptr<auth::AuthContext> client,
+      Instant client_deadline = {},
+      std::optional<std::weak_ptr<const void>> call = {}) const;
 
   // Returns the client on whose behalf requests are submitted. This function, account() and
   // submit() require a context from for_client().
@@ -73,6 +77,9 @@ class ServiceContext : public std::enable_shared_from_this<ServiceContext> {
   // Returns the account of the client's connection.
   const std::shared_ptr<net::ClientAccount>& account() const { return auth_context_->account(); }
 
+  // Returns the origin of the client's requests.
+  auth::RequestOrigin origin(auth::RequestPurpose purpose) const;
+
   // Returns the Authorizer through which this context submits requests to the replica.
   auth::Authorizer& authorizer() { return authorizer_; }
 
@@ -80,7 +87,7 @@ class ServiceContext : public std::enable_shared_from_this<ServiceContext> {
   // `done` receives the result or the error, on this context's thread.
   void submit(kv::Request request,
               ResponseCallback done,
-              Duration timeout = request_timeout,
+              std::optional<Duration> timeout = {},
               auth::RequestPurpose purpose = auth::RequestPurpose::ordinary);
 
   // Returns the feed that serves all watches on this context's thread.
@@ -128,6 +135,7 @@ class ServiceContext : public std::enable_shared_from_this<ServiceContext> {
   auth::Authorizer& authorizer_;
   std::shared_ptr<auth::AuthContext> auth_context_;
   Instant client_deadline_{};
+  std::optional<std::weak_ptr<const void>> call_;
   Options options_;
   // These are shared with the copies that for_client() makes.
   std::shared_ptr<service::WatchFeed> watch_feed_;

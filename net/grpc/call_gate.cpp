@@ -15,7 +15,7 @@ bool CallGate::try_reserve(http2::Connection& connection, std::int32_t id, std::
   const bool has_room =
       reserved_bytes_ == 0 ||
       (!is_throttled && reserved_bytes_ + bytes <= account.shares().reserved_bytes);
-  if (!is_next || !has_room || !account.try_charge(net::Resource::memory, bytes)) {
+  if (!is_next || !has_room || !account.can_allocate(bytes)) {
     connection.waiting().add(Wait::buffer, id);
     if (is_next && (has_room || is_throttled)) {
       connection.schedule_retry();
@@ -55,15 +55,20 @@ std::size_t CallGate::try_start(http2::Connection& connection,
   return call_bytes;
 }
 
-// A connection without active calls needs no free memory, because only starting a call releases the
-// buffer of its request.
+// Only starting a call releases the buffer of its request. A small call therefore needs no free
+// memory if its connection has no active calls, and a large one if the server has next to none.
 bool CallGate::try_charge(net::ClientAccount& account,
                           std::size_t message_bytes,
                           CallCharges& charges) const {
-  if (call_bytes_ > 0 &&
-      (account.holds_too_much_memory() ||
-       (message_bytes > handler_bytes &&
-        !account.try_charge(net::Resource::memory, net::request_copies_max * message_bytes)))) {
+  if (call_bytes_ > 0 && (account.holds_too_much_memory() ||
+                          (message_bytes > handler_bytes &&
+                           !account.can_allocate(net::request_copies_max * message_bytes)))) {
+    return false;
+  }
+  const bool is_large = message_bytes > net::small_request_bytes_max;
+  const bool lacks_memory =
+      is_large && !account.can_allocate(net::request_copies_max * message_bytes);
+  if (lacks_memory && account.budget().stats().used.request_bytes >= message_bytes) {
     return false;
   }
   net::Charge request = account.try_charge(net::Resource::requests);
@@ -76,8 +81,9 @@ bool CallGate::try_charge(net::ClientAccount& account,
   }
   charges.request = std::move(request);
   if (message_bytes > handler_bytes) {
-    charges.request_memory =
-        account.charge(net::Resource::memory, net::started_request_copies * message_bytes);
+    const bool may_wait = is_large && !lacks_memory;  // A lone call finds its lane empty.
+    const std::size_t copies = may_wait ? net::request_copies_max : net::started_request_copies;
+    charges.request_memory = account.charge(net::Resource::memory, copies * message_bytes);
   }
   return true;
 }

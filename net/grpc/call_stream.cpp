@@ -66,6 +66,16 @@ CallStream* find_call(http2::Connection& connection, std::int32_t id) {
   return static_cast<CallStream*>(connection.streams().find(id));
 }
 
+// Returns true if another call of a throttled connection may wait instead of being refused. Each
+// one can buffer a window of input.
+bool has_room_to_wait(http2::Connection& connection) {
+  constexpr std::size_t streams_max = 8;
+  const net::ClientBudget& budget = connection.client().account()->budget();
+  const std::size_t limit = budget.limits().memory;
+  return !connection.client().is_anonymous() && connection.streams().size() <= streams_max &&
+         budget.stats().used.memory < limit - limit / 16;
+}
+
 }  // namespace
 
 // ---- opening and closing ----
@@ -102,7 +112,7 @@ std::optional<Status> CallStream::accept(CallMetadata metadata, const CallFactor
                               "a certificate or token; log in first",
                               limits_.connection.anonymous_streams_max)};
   }
-  if (client.is_throttled() &&
+  if (client.is_throttled() && !has_room_to_wait(connection()) &&
       !account.try_charge(net::Resource::memory, http2::initial_window_bytes)) {
     return refusal(account, net::Resource::memory);
   }

@@ -1,5 +1,6 @@
 #include "net/http/exchange.hpp"
 
+#include "net/clients/request_cost.hpp"
 #include "net/http/server_state.hpp"
 
 #include <fmt/core.h>
@@ -65,8 +66,7 @@ bool Exchange::charge_body(const Request& request,
                            std::size_t growth,
                            const ServerOptions& options) {
   const bool is_small = request.body.size() + growth <= small_body_bytes_max;
-  if (!is_small && !request.account->try_charge(net::Resource::memory, growth) &&
-      !has_priority(request, options)) {
+  if (!is_small && !request.account->can_allocate(growth) && !has_priority(request, options)) {
     return false;
   }
   memory_.resize(memory_.amount() + growth);
@@ -78,6 +78,12 @@ bool Exchange::charge_body(const Request& request,
 std::optional<net::Resource> Exchange::charge_request(const Request& request,
                                                       const ServerOptions& options) {
   const std::size_t body_bytes = request.body.size();
+  // A lone request finds its lane empty, so a request of any size can run.
+  const bool may_wait = body_bytes > net::small_request_bytes_max &&
+                        request.account->budget().stats().used.request_bytes >= body_bytes;
+  if (may_wait && !charge_body(request, net::waiting_request_copies * body_bytes, options)) {
+    return net::Resource::memory;
+  }
   request_ = request.account->try_charge(net::Resource::requests);
   if (request_ && body_bytes > 0) {
     request_bytes_ = request.account->try_charge(net::Resource::request_bytes, body_bytes);

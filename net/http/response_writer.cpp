@@ -35,6 +35,11 @@ void ResponseWriter::set_chunk(Chunk chunk, bool is_http10) {
   if (!is_http10 && chunk.last) {
     tail += "0\r\n\r\n";
   }
+  // Appending may have doubled the capacity, which is what the client is charged for.
+  constexpr std::size_t spare_bytes_max = 512 << 10;
+  if (body_.capacity() > body_.size() + spare_bytes_max) {
+    body_.shrink_to_fit();
+  }
 }
 
 bool ResponseWriter::write_some(Socket& socket) {

@@ -123,18 +123,19 @@ struct ServerOptions {
   std::function<void(const std::string& message)> logger;
 
   // Time allowed for a request header, from its first byte or, on a new connection, from the
-  // accept. An incomplete header receives 408.
-  Duration header_timeout = std::chrono::seconds(5);
+  // accept, including the TLS handshake. An incomplete header receives 408. gRPC clients allow as
+  // long for connecting, and Python's takes only one step of it every 5 s.
+  Duration header_timeout = std::chrono::seconds(20);
   // Time allowed for a whole request, from its first byte to the end of its body. An incomplete
   // request receives 408.
-  Duration request_timeout = std::chrono::seconds(10);
+  Duration request_timeout = std::chrono::seconds(60);
   // Longest pause allowed within a request body, which occupies memory that other requests need. A
   // stalled request receives 408.
-  Duration body_idle_timeout = std::chrono::seconds(5);
+  Duration body_idle_timeout = std::chrono::seconds(20);
   // A keep-alive connection is closed after this long without a request.
   Duration idle_timeout = std::chrono::seconds(60);
   // The connection is closed if writing one response, or one chunk of a stream, takes longer.
-  Duration write_timeout = std::chrono::seconds(30);
+  Duration write_timeout = std::chrono::seconds(60);
   // Delay before the next accept after one failed for lack of file descriptors or memory.
   Duration accept_backoff = std::chrono::milliseconds(100);
 

@@ -76,8 +76,8 @@ void Session::start(const net::ListenAddress& listener) {
 }
 
 void Session::reject_connection() {
-  state_->rejections->add(fmt::format("{} connections are open, which is the limit",
-                                      state_->budget->options().limits.connections),
+  state_->rejections->add(fmt::format("{} connections are open, and there is no room for more",
+                                      state_->budget->stats().used.connections),
                           state_->options.logger);
   reject(busy_error("too many connections; try again later"));
 }

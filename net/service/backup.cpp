@@ -129,7 +129,32 @@ void BackupStream::on_members(const kv::MembersResponse& response,
   manifest_.buckets["meta"]["storageVersion"] = net::etcd_cluster_version;
   writer_.emplace(std::move(manifest_));
   begin_pass();
+  watch_for_release();
   measure();
+}
+
+// The writer's keys keep the store's values in memory, also while the client reads nothing.
+void BackupStream::watch_for_release() {
+  const kv::WatchRequest request{.range = {.from = "", .to = ""},
+                                 .start_revision = {json_safe_limit},
+                                 .is_continuation = true,
+                                 .ends_with_store = true};
+  submit_(request,
+          std::chrono::seconds(1),
+          [weak = weak_from_this()](const replica::ClientResponse& result) {
+            const std::shared_ptr<BackupStream> self = weak.lock();
+            if (self == nullptr || !self->has_turn_) {
+              return;
+            }
+            const auto* error = std::get_if<kv::Error>(&result.body);
+            if (error == nullptr) {
+              return self->watch_for_release();
+            }
+            self->failure_ = error->message;
+            self->writer_->drop_keys();
+            self->unwritten_.clear();
+            self->end_turn();
+          });
 }
 
 void BackupStream::end_turn() {
@@ -223,6 +248,10 @@ kv::Request BackupStream::next_request() const {
 void BackupStream::read(StartCallback done) {
   const auto on_response = [self = shared_from_this(),
                             done = std::move(done)](const replica::ClientResponse& result) {
+    if (!self->has_turn_) {
+      const replica::ClientResponse failure = unavailable(self->failure_);
+      return done(&failure);
+    }
     const auto* error = std::get_if<kv::Error>(&result.body);
     if (error != nullptr && error->code == kv::ErrorCode::busy && self->retries_ < retries_max) {
       ++self->retries_;

@@ -69,6 +69,7 @@ class BackupStream : public std::enable_shared_from_this<BackupStream> {
   void on_members(const kv::MembersResponse& response, const replica::ClientResponse& result);
   void on_leases(const kv::LeasesResponse& response, const replica::ClientResponse& result);
   void end_turn();
+  void watch_for_release();
   void measure();
   void begin_pass();
   // Passes the next piece of the store to the writer, and calls `done` with null or the failure.

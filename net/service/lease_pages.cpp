@@ -38,7 +38,7 @@ struct LeasePageReader : std::enable_shared_from_this<LeasePageReader> {
     }
     origin.op_id.clear();
     origin.received_at = {};
-    origin.purpose = auth::RequestPurpose::next_page;
+    origin.purpose = auth::RequestPurpose::urgent_page;
     read_page();
   }
 

@@ -15,14 +15,16 @@ namespace graftd::service {
 namespace {
 
 // The indexes of the lanes. Local reads have their own, because they must work without a quorum.
-constexpr std::size_t small_lane = 0;
-constexpr std::size_t medium_lane = 1;
-constexpr std::size_t large_lane = 2;
-constexpr std::size_t local_read_lane = 3;
-constexpr std::size_t scan_lane = 4;
-constexpr std::size_t local_scan_lane = 5;
-constexpr std::size_t next_page_lane = 6;
-constexpr std::size_t keep_alive_lane = 7;
+// Reads that have begun come first, so that they get memory before new ones.
+constexpr std::size_t next_page_lane = 0;
+constexpr std::size_t small_lane = 1;
+constexpr std::size_t medium_lane = 2;
+constexpr std::size_t large_lane = 3;
+constexpr std::size_t local_read_lane = 4;
+constexpr std::size_t scan_lane = 5;
+constexpr std::size_t local_scan_lane = 6;
+constexpr std::size_t urgent_page_lane = 7;
+constexpr std::size_t keep_alive_lane = 8;
 
 // A user with fewer scans in progress may start another one in a full lane, until the lane holds
 // `scan_overload_factor` times its limit. A user's slow scans thus do not keep out other users.
@@ -35,18 +37,30 @@ constexpr std::uint64_t medium_request_bytes_max = 128 << 10;
 // they save a snapshot.
 constexpr Duration burst_stall_max = std::chrono::seconds(30);
 
-// The most that is reserved for one response: a large value and the piece of it that is being sent.
-constexpr std::uint64_t response_reservation_max = 2 << 20;
+// How long a read waits for memory while its lane stands still. By then, the responses that their
+// clients do not read have been dropped.
+constexpr Duration memory_stall_max = std::chrono::seconds(65);
 
-// Charges a response of about `bytes` before it exists. Otherwise a connection could start a full
-// lane of reads while it holds little, and their responses together would get it evicted. The
-// charge is empty if the budget refuses it. Anonymous clients receive only errors.
-std::shared_ptr<net::Charge> reserve_response(net::ClientAccount& account, std::uint64_t bytes) {
-  return std::make_shared<net::Charge>(
-      account.trust() == net::Trust::anonymous
-          ? net::Charge()
-          : account.try_charge(net::Resource::memory,
-                               std::min(2 * bytes, response_reservation_max)));
+// The most that is reserved for one page: a large value and the piece of it that is being sent.
+constexpr std::uint64_t page_reservation_max = 2 << 20;
+
+// Returns true if unanswered requests hold so much memory that waiting may release none, and one
+// more response still fits.
+bool is_blocked_by_requests(const net::ClientBudget& budget) {
+  const net::ResourceAmounts used = budget.stats().used;
+  const std::size_t margin = budget.options().limits.memory / 16;
+  const std::size_t held = used.requests * net::request_overhead_bytes_max +
+                           used.request_bytes * net::request_copies_max;
+  return held > margin / 2 && used.memory + margin < budget.limits().memory;
+}
+
+bool lacks_quorum(const kv::Response& response) {
+  const auto* error = std::get_if<kv::Error>(&response);
+  if (error == nullptr) {
+    return std::holds_alternative<kv::UnknownOutcome>(response);
+  }
+  return error->code == kv::ErrorCode::quorum_timeout || error->code == kv::ErrorCode::no_quorum ||
+         error->code == kv::ErrorCode::not_leader || error->code == kv::ErrorCode::unavailable;
 }
 
 bool is_range_read(const kv::Request& request) {
@@ -73,12 +87,26 @@ bool is_success(const kv::Response& response) {
 
 void reject_abandoned(RequestScheduler::Call&& call) {
   const kv::Error error{kv::ErrorCode::busy,
-                        "the request timed out while it waited for earlier requests, or for this "
-                        "client to read its responses; it was not executed; try again later"};
+                        "the request timed out while it waited for earlier requests, or for "
+                        "clients to read their responses; it was not executed; try again later"};
   deliver_response(call.responses, std::move(call.done), {.body = error});
 }
 
 }  // namespace
+
+// The HTTP/1.1 server does not notice a disconnect before the response starts, so the socket is
+// examined as well.
+std::function<bool(Instant)> make_is_awaited(const auth::RequestOrigin& origin) {
+  if (origin.client_deadline == Instant{} || origin.account == nullptr ||
+      origin.purpose == auth::RequestPurpose::cleanup) {
+    return nullptr;
+  }
+  return [deadline = origin.client_deadline, call = origin.call, account = origin.account](
+             Instant now) {
+    const bool is_canceled = call && call->expired();
+    return now < deadline && !is_canceled && !account->is_abandoned();
+  };
+}
 
 RequestScheduler::RequestScheduler(boost::asio::io_context& loop,
                                    net::Mailbox& mailbox,
@@ -100,20 +128,40 @@ bool RequestScheduler::visit_in_turn(Users& users, const Visitor& visit) {
   });
 }
 
-bool RequestScheduler::is_abandoned(const Lane& lane, Waiting& waiting, Instant now) {
-  Call& call = waiting.call;
-  call.deadline = std::max(
-      call.deadline, std::min(call.origin.client_deadline, lane.succeeded_at + waiting.timeout));
-  return call.deadline <= now ||
-         (call.origin.purpose != auth::RequestPurpose::cleanup && call.origin.account->is_gone());
+Instant RequestScheduler::deadline_of(const Lane& lane, const Waiting& waiting, Instant now) {
+  const Call& call = waiting.call;
+  const bool is_stalled =
+      lane.requests == 0 && now > std::max(waiting.since, lane.succeeded_at) + memory_stall_max;
+  const bool is_paused =
+      replica::is_read_only(call.request) && lane.failed_at <= waiting.since && !is_stalled;
+  const Instant restarted_at = is_paused ? now : lane.succeeded_at;
+  return std::max(call.deadline,
+                  std::min(call.origin.client_deadline, restarted_at + waiting.timeout));
 }
 
-// A read that has begun continues, since it holds one page at a time and releases it only by
-// making progress. Large requests run one at a time, since they may hold that memory themselves.
+// A canceled write is still executed, because its handler may have to undo it.
+bool RequestScheduler::is_abandoned(const Lane& lane, const Waiting& waiting, Instant now) {
+  const auth::RequestOrigin& origin = waiting.call.origin;
+  const bool is_canceled =
+      origin.call && origin.call->expired() && replica::is_read_only(waiting.call.request);
+  const bool is_unwanted = is_canceled || origin.account->is_gone();
+  return deadline_of(lane, waiting, now) <= now ||
+         (origin.purpose != auth::RequestPurpose::cleanup && is_unwanted);
+}
+
+// Requests run one at a time if they hold that memory themselves.
 bool RequestScheduler::waits_for_memory(const Lane& lane, const Call& call, Size size) {
-  return (lane.requests > 0 || size.request <= net::small_request_bytes_max) &&
-         size.has_large_response() && call.origin.purpose == auth::RequestPurpose::ordinary &&
-         call.origin.account->holds_too_much_memory();
+  const bool frees_more = net::request_copies_max * size.request >= size.reservation;
+  if (size.reservation == 0 || (lane.requests == 0 && frees_more)) {
+    return false;
+  }
+  net::ClientAccount& account = *call.origin.account;
+  const bool is_new = call.origin.purpose == auth::RequestPurpose::ordinary;
+  const bool is_held_back = is_new && account.holds_too_much_memory();
+  if (!is_held_back && account.has_room_for(size.reservation)) {
+    return false;
+  }
+  return lane.requests > 0 || !is_blocked_by_requests(account.budget());
 }
 
 // The last key may exceed the page's budget. Unlike a value, it is copied.
@@ -121,13 +169,22 @@ std::uint64_t RequestScheduler::page_bytes() const {
   return kv::page_budget.bytes + callbacks_.longest_key_bytes();
 }
 
-RequestScheduler::Size RequestScheduler::measure(const kv::Request& request) const {
-  Size size{kv::approximate_bytes(request), callbacks_.estimate_response_bytes(request)};
+RequestScheduler::Size RequestScheduler::measure(const Call& call) const {
+  const kv::Request& request = call.request;
+  const std::uint64_t estimate = callbacks_.estimate_response_bytes(request);
+  Size size{kv::approximate_bytes(request), estimate};
   if (size.response > kv::page_budget.bytes) {
     size.is_scan = size.response >= kv::StateMachine::range_bytes_max && is_range_read(request);
     if (replica::is_paged(request)) {
       size.response = page_bytes();
     }
+  }
+  const bool can_wait = call.origin.purpose == auth::RequestPurpose::ordinary ||
+                        call.origin.purpose == auth::RequestPurpose::next_page;
+  const bool gets_only_errors = call.origin.account->trust() == net::Trust::anonymous;
+  if (size.has_large_response() && can_wait && !gets_only_errors) {
+    // A page exceeds its budget if a single value does.
+    size.reservation = std::max(size.response, std::min(2 * estimate, page_reservation_max));
   }
   return size;
 }
@@ -136,6 +193,9 @@ RequestScheduler::Lane* RequestScheduler::lane_for(const Call& call, Size size) 
   const kv::Request& request = call.request;
   if (call.origin.purpose == auth::RequestPurpose::next_page) {
     return &lanes_[next_page_lane];
+  }
+  if (call.origin.purpose == auth::RequestPurpose::urgent_page) {
+    return &lanes_[urgent_page_lane];
   }
   if (replica::traits_of(request).queuing == replica::Queuing::renewal) {
     return &lanes_[keep_alive_lane];
@@ -162,13 +222,18 @@ void RequestScheduler::schedule(Call&& call) {
   if (call.origin.account == nullptr || !is_scheduled(call.request)) {
     return start(nullptr, std::move(call), {});
   }
-  const Size size = measure(call.request);
+  const Size size = measure(call);
   start_or_enqueue(std::move(call), size);
 }
 
-// If a lane has room, its waiting requests all wait for memory, so a new one may overtake them.
+// If a lane has room, its waiting requests all wait for memory, so a new one may overtake them
+// once they have had their chance.
 void RequestScheduler::start_or_enqueue(Call&& call, Size size) {
   Lane* lane = lane_for(call, size);
+  if (lane != nullptr && size.reservation > 0 && !lane->waiting.empty() &&
+      !waits_for_memory(*lane, call, size)) {
+    start_waiting(*lane);
+  }
   if (lane == nullptr || ((lane->has_room() || has_reserved_room(*lane, call, size)) &&
                           !waits_for_memory(*lane, call, size))) {
     return start(lane, std::move(call), size);
@@ -178,15 +243,18 @@ void RequestScheduler::start_or_enqueue(Call&& call, Size size) {
 
 void RequestScheduler::enqueue(Lane& lane, Call&& call, Size size) {
   net::ClientAccount& account = *call.origin.account;
-  net::Charge charge = account.charge(
-      net::Resource::memory,
-      net::waiting_request_copies * size.request + net::waiting_request_overhead_bytes);
-  Duration timeout = call.deadline - callbacks_.now();
+  const bool is_prepaid = size.request > net::small_request_bytes_max &&
+                          call.origin.purpose == auth::RequestPurpose::ordinary;
+  const std::size_t copies = is_prepaid ? 0 : net::waiting_request_copies;
+  net::Charge charge = account.charge(net::Resource::memory,
+                                      copies * size.request + net::waiting_request_overhead_bytes);
+  const Instant now = callbacks_.now();
+  Duration timeout = call.deadline - now;
   if (replica::is_write(call.request)) {
     timeout = std::max(timeout, burst_stall_max);
   }
   Queue& queue = lane.waiting[account.user()][account.address()][&account];
-  queue.push({std::move(call), size, timeout, std::move(charge)});
+  queue.push({std::move(call), size, now, timeout, std::move(charge)});
   schedule_poll();
 }
 
@@ -208,18 +276,18 @@ void RequestScheduler::start(Lane* lane, Call&& call, Size size) {
     }
   }
   std::shared_ptr<net::Charge> reservation;
-  if (size.has_large_response() && call.origin.purpose == auth::RequestPurpose::ordinary) {
-    // measure() counts one page, but a page exceeds its budget if a single value does.
-    const bool is_capped = size.response == page_bytes() && !size.is_scan;
-    reservation = reserve_response(
-        *call.origin.account,
-        is_capped ? callbacks_.estimate_response_bytes(call.request) : size.response);
+  if (size.reservation > 0) {
+    reservation = std::make_shared<net::Charge>(
+        call.origin.account->try_charge(net::Resource::memory, size.reservation));
   }
   auto on_response =
       [this, lane, size, reservation, responses = call.responses, done = std::move(call.done)](
           const replica::ClientResponse& response) mutable {
         if (lane != nullptr && !lane->waiting.empty() && is_success(response.body)) {
           lane->succeeded_at = callbacks_.now();
+        }
+        if (lane != nullptr && !lane->waiting.empty() && lacks_quorum(response.body)) {
+          lane->failed_at = callbacks_.now();
         }
         if (size.response <= net::small_request_bytes_max) {
           deliver_response(responses, std::move(done), response);
@@ -273,13 +341,14 @@ void RequestScheduler::start_waiting(Lane& lane) {
   const Instant now = callbacks_.now();
   while (lane.has_room() && visit_in_turn(lane.waiting, take_first)) {
     const bool is_too_late = is_abandoned(lane, *next, now);
+    next->call.deadline = deadline_of(lane, *next, now);
     Call call = std::move(next->call);
     next.reset();
     if (is_too_late) {
       reject_abandoned(std::move(call));
       continue;
     }
-    const Size size = measure(call.request);  // The keys may have grown in the meantime.
+    const Size size = measure(call);  // The keys may have grown in the meantime.
     Lane* current_lane = lane_for(call, size);
     if (current_lane == &lane) {
       start(&lane, std::move(call), size);

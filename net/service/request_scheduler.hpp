@@ -18,6 +18,10 @@
 
 namespace graftd::service {
 
+// Returns the replica::ClientRequest::is_awaited for a request, which is empty if the client has
+// stated no deadline of its own.
+std::function<bool(Instant)> make_is_awaited(const auth::RequestOrigin& origin);
+
 // Decides when a client's request is passed to the replica, so that no client can occupy the
 // replica, the peer connections or memory at the expense of others.
 //
@@ -32,10 +36,10 @@ namespace graftd::service {
 //
 // A request starts at once if its lane has room. Otherwise it waits and is charged to its
 // connection. Users take turns, then the addresses of a user, then the connections of an address. A
-// read that is not small also waits while its connection holds too much memory. A request fails
-// with `busy` if its deadline passes or its connection closes while it waits. Each success in its
-// lane restarts its timeout, up to RequestOrigin::client_deadline, so a burst is slowed but not
-// failed.
+// read that is not small also waits until there is memory for its response. A request fails with
+// `busy` if its deadline passes or its client leaves while it waits. Each success in its lane
+// restarts its timeout, up to RequestOrigin::client_deadline, so a burst is slowed but not failed.
+// The timeout of a read stands still until a request in its lane fails for lack of a quorum.
 //
 // Watches, status requests, membership changes, small local reads, and requests without an account
 // are passed on directly. Use this class only on the replica's thread.
@@ -79,6 +83,7 @@ class RequestScheduler {
   struct Size {
     std::uint64_t request = 0;
     std::uint64_t response = 0;
+    std::uint64_t reservation = 0;  // The memory that is set aside for the response.
     bool is_scan = false;
     std::uint64_t* user_scans = nullptr;  // While a scan is in progress, its Lane::scans_by_user.
 
@@ -92,6 +97,7 @@ class RequestScheduler {
   struct Waiting {
     Call call;
     Size size;
+    Instant since;
     Duration timeout;  // The time that the call had left when it began to wait.
     net::Charge charge;
   };
@@ -106,6 +112,7 @@ class RequestScheduler {
     std::uint64_t requests = 0;
     std::uint64_t bytes = 0;
     Instant succeeded_at{};    // When a request last succeeded while others waited.
+    Instant failed_at{};       // When one last failed for lack of a quorum while others waited.
     bool is_starting = false;  // start_waiting() is running.
     std::map<std::string, std::uint64_t> scans_by_user{};  // In progress.
     Users waiting{};
@@ -116,16 +123,17 @@ class RequestScheduler {
   template <class Visitor>
   static bool visit_in_turn(Users& users, const Visitor& visit);
 
-  // Extends the deadline of `waiting` by the progress of `lane`, and returns true if it has passed
-  // nonetheless or the client is gone.
-  static bool is_abandoned(const Lane& lane, Waiting& waiting, Instant now);
+  // Returns the deadline of `waiting`, extended by the progress of `lane`.
+  static Instant deadline_of(const Lane& lane, const Waiting& waiting, Instant now);
+  // Returns true if that deadline has passed or the client is gone.
+  static bool is_abandoned(const Lane& lane, const Waiting& waiting, Instant now);
 
   static bool waits_for_memory(const Lane& lane, const Call& call, Size size);
 
   static bool has_reserved_room(Lane& lane, const Call& call, Size size);
 
   std::uint64_t page_bytes() const;
-  Size measure(const kv::Request& request) const;
+  Size measure(const Call& call) const;
   // Returns null if the request is passed on directly.
   Lane* lane_for(const Call& call, Size size);
   void start_or_enqueue(Call&& call, Size size);
@@ -139,7 +147,7 @@ class RequestScheduler {
 
   net::Mailbox& mailbox_;
   const Callbacks callbacks_;
-  std::array<Lane, 8> lanes_;
+  std::array<Lane, 9> lanes_;
   net::LazyTimer poll_timer_;
   bool is_poll_scheduled_ = false;
 };

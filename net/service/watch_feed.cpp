@@ -300,6 +300,9 @@ void WatchFeed::on_poll_result(const replica::ClientResponse& result) {
   if (response == nullptr || watch_count_ == 0) {
     return stop();
   }
+  if (resume_at_ != 0 && response->batch.resume_at == resume_at_) {
+    return;  // The poll has timed out while the member loads a snapshot.
+  }
   if (resume_at_ == 0) {
     trim_recent();
   } else {

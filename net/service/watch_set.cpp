@@ -2,6 +2,7 @@
 
 #include "core/ensure.hpp"
 #include "core/replica/base/errors.hpp"
+#include "net/clients/request_cost.hpp"
 
 #include <fmt/core.h>
 
@@ -57,6 +58,14 @@ std::vector<kv::Value*> unloaded_values(std::span<kv::WatchEvent> events) {
     }
   }
   return values;
+}
+
+bool has_room_to_encode(net::ClientAccount& account, const WatchOutput& output) {
+  std::size_t bytes = 0;
+  for (const SharedEvent& event : output.events) {
+    bytes += event_size(*event, output.prev_kv);
+  }
+  return bytes <= net::small_request_bytes_max || account.has_room_for(bytes);
 }
 
 }  // namespace
@@ -456,6 +465,11 @@ net::SharedOutput WatchSet::encode(const WatchOutput& output,
   if (net::SharedOutput bytes = feed_->encoded_events().find(id)) {
     return bytes;
   }
+  // Only the first event waits for memory, because a response that has begun holds some.
+  if (index == 0 && !has_room_to_encode(*account_, output)) {
+    feed_->schedule_at(*this, now() + net::ClientAccount::throttle_interval);
+    return nullptr;
+  }
   kv::WatchEvent event = event_to_send(output, index);
   if (std::ranges::all_of(unloaded_values({&event, 1}), &kv::Value::load_if_resident)) {
     return encode_loaded(event, encoder);
@@ -478,16 +492,15 @@ net::SharedOutput WatchSet::encode_loaded(const kv::WatchEvent& event, EventEnco
 
 void WatchSet::load_events(const WatchOutput& output, std::size_t first, EventEncoder encoder) {
   std::vector<kv::WatchEvent> events;
-  for (std::size_t i = first, bytes = 0; i < output.events.size() && bytes < kv::load_batch_bytes;
-       ++i) {
+  std::size_t bytes = 0;
+  for (std::size_t i = first; i < output.events.size() && bytes < kv::load_batch_bytes; ++i) {
     bytes += held_event_overhead + event_size(events.emplace_back(event_to_send(output, i)), true);
   }
   std::vector<kv::Value> values;
   for (const kv::Value* value : unloaded_values(events)) {
     values.push_back(*value);
   }
-  const auto charge = std::make_shared<net::Charge>(
-      account_->charge(net::Resource::memory, events.size() * held_event_overhead));
+  const auto charge = std::make_shared<net::Charge>(account_->charge(net::Resource::memory, bytes));
   auto done = [weak_feed = std::weak_ptr(feed_),
                id = id_of(output, first, encoder.encoding),
                events = std::move(events),
@@ -497,6 +510,7 @@ void WatchSet::load_events(const WatchOutput& output, std::size_t first, EventEn
     if (feed == nullptr) {
       return;
     }
+    charge->reset();  // The encoded events take its place.
     const auto waiting = feed->loading_.extract(id);
     if (const std::shared_ptr<WatchSet> self = waiting.mapped().front().lock()) {
       self->on_loaded(std::move(events), result.body, encoder);

@@ -90,7 +90,7 @@ class WatchSet : public std::enable_shared_from_this<WatchSet> {
   std::optional<WatchOutput> next();
 
   // Returns the bytes of output.events[index], which all streams share. Call it for each event in
-  // order. Returns null while values are being read from the disk: the stream must then send
+  // order. Returns null while it waits for the disk or for memory: the stream must then send
   // nothing else, and ask again when the set runs, unless there is a load_error().
   net::SharedOutput encode(const WatchOutput& output, std::size_t index, EventEncoder encoder);
 

@@ -78,6 +78,9 @@ class SnapshotWriter {
   // Requires: no values are missing.
   bool end_pass();
 
+  // Frees the added keys. The file can then not be completed.
+  void drop_keys() { unwritten_keys_ = {}; }
+
   bool is_first_pass() const { return !layout_; }
 
   bool is_finished() const { return is_finished_; }

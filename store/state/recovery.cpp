@@ -76,6 +76,9 @@ void verify_values(VerifiedState& state, BlockId block, std::vector<StoredVersio
     const kv::Value& value = version.versioned.value;
     if (version.location) {
       state.files.adopt(block, *version.location, value);
+      if (!state.reads_values) {
+        continue;
+      }
     }
     if (!value.is_loaded()) {
       copies.push_back(value);
@@ -201,6 +204,16 @@ void check_state_hash(const VerifiedState& state) {
   }
 }
 
+void load_contents(VerifiedState& state, LoadProgress& progress, std::uint64_t memory_max) {
+  read_records(state);
+  const std::optional<std::string> page_error = load_blocks(state, progress, memory_max);
+  finish_loading(state);
+  check_state_hash(state);
+  if (page_error) {
+    throw CorruptionError(*page_error);
+  }
+}
+
 // Throws StoreError if the snapshot is from another directory or ends before the log begins.
 void check_origin(const DataDirectory& directory,
                   const SnapshotRow& row,
@@ -283,16 +296,21 @@ std::unique_ptr<VerifiedState> open_and_verify_state(DataDirectory& directory,
         state = std::make_unique<VerifiedState>(directory, std::move(database));
         state->row = read_snapshot_row(state->statements.read_snapshot);
         check_origin(directory, state->row, identity, log_base);
-        read_records(*state);
-        const std::optional<std::string> page_error =
-            load_blocks(*state, directory.load_progress(), memory_max);
-        finish_loading(*state);
-        check_state_hash(*state);
-        if (page_error) {
-          throw CorruptionError(*page_error);
-        }
+        load_contents(*state, directory.load_progress(), memory_max);
       },
       [&](const std::string& problem) { throw_corruption(directory, problem); });
+  return state;
+}
+
+std::unique_ptr<VerifiedState> load_received_state(DataDirectory& directory, Database database) {
+  auto state = std::make_unique<VerifiedState>(directory, std::move(database));
+  state->reads_values = false;
+  state->row = read_snapshot_row(state->statements.read_snapshot);
+  LoadProgress progress;
+  load_contents(*state, progress, UINT64_MAX);
+  if (!state->value_damage.empty()) {
+    throw CorruptionError("a value does not match its checksum");
+  }
   return state;
 }
 

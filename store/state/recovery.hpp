@@ -35,6 +35,7 @@ struct VerifiedState {
   kv::Sessions sessions;
   kv::Leases leases;  // Used only during loading, then moved into `state_machine`.
   BlockUsage usage;
+  bool reads_values = true;  // Whether loading reads the large values back.
   // The first value that cannot be loaded, and why. Empty if all are intact.
   std::string damaged_key;
   std::string value_damage;
@@ -62,6 +63,12 @@ std::unique_ptr<VerifiedState> open_and_verify_state(DataDirectory& directory,
                                                      const raft::Identity& identity,
                                                      Position log_base,
                                                      std::uint64_t memory_max = UINT64_MAX);
+
+// Loads and verifies the complete snapshot that this process has just written into `database`. The
+// hashes of the large values count toward the state hash, but reading those back is left to the
+// scrub, because the leader must keep its log meanwhile. Throws CorruptionError, SqliteError or
+// StoreError.
+std::unique_ptr<VerifiedState> load_received_state(DataDirectory& directory, Database database);
 
 // The file `members` has a second copy of what a member needs to vote while state.db is unreadable.
 // It is written before a snapshot that changes it.

@@ -92,7 +92,12 @@ FinalState apply_log(kv::Snapshot snapshot,
                         state.store().revisions().current.value));
     state.store().apply(
         {}, kv::encode_command(kv::BumpRevision{.amount = last.value - state.index().value}));
-    state.restore(last, std::move(state.store()), state.sessions(), {});
+    kv::Snapshot skipped{
+        .metadata = {}, .state_machine = state.release(), .sessions = state.sessions()};
+    skipped.metadata.position.index = last;
+    skipped.metadata.configuration = result.configuration;
+    skipped.metadata.alarms = skipped.state_machine.quota().status().alarms;
+    state.restore(std::move(skipped), {});
     is_exact = false;
   };
   std::set<std::string> doubtful_keys;

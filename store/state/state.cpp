@@ -73,6 +73,8 @@ std::vector<bool> find_unreachable(const kv::SnapshotDelta& delta) {
   return is_unreachable;
 }
 
+using Source = kv::SnapshotChunk::Source;
+
 constexpr const char* incoming_file = "incoming.db";
 // Hashing large values is this many times cheaper than decoding rows.
 constexpr std::uint64_t value_scrub_factor = 4;
@@ -177,12 +179,14 @@ struct StateStore::Impl {
   std::uint64_t save(const kv::SnapshotDelta& delta);
   std::uint64_t save(const kv::SnapshotChunk& chunk);
   std::uint64_t save(const kv::RestoredValues& restored);
+  std::uint64_t save(const kv::SharedSnapshotLoad& load);
+  kv::Snapshot load_incoming(const kv::SnapshotLoad& load);
   void require_room(std::uint64_t bytes) const;
   bool scrub_values(std::uint64_t bytes);
   SnapshotRow write_metadata(Tables& tables,
                              std::uint64_t generation,
                              const kv::SnapshotMetadata& metadata);
-  void update_members_file(Tables& tables, const kv::SnapshotMetadata& metadata);
+  void update_members_file(Database& database, const kv::SnapshotMetadata& metadata);
   void begin_incoming(bool is_rewrite);
   void remove_incoming();
   void install_incoming();
@@ -271,7 +275,7 @@ std::optional<std::uint64_t> StateStore::Impl::commit(const kv::SnapshotWrite& w
   std::optional<std::uint64_t> bytes;
   try_writing([&] { bytes = std::visit([this](const auto& part) { return save(part); }, write); });
   if (const auto* chunk = std::get_if<kv::SnapshotChunk>(&write);
-      bytes && chunk != nullptr && chunk->metadata) {
+      bytes && chunk != nullptr && chunk->metadata && chunk->source != Source::leader) {
     install_incoming();
   }
   return bytes;
@@ -311,9 +315,10 @@ void StateStore::Impl::collect_overdue_garbage(std::uint64_t bytes) {
   });
 }
 
-void StateStore::Impl::update_members_file(Tables& tables, const kv::SnapshotMetadata& metadata) {
+void StateStore::Impl::update_members_file(Database& database,
+                                           const kv::SnapshotMetadata& metadata) {
   Statement users(
-      tables.database,
+      database,
       "SELECT 1 FROM metadata WHERE generation = (SELECT generation FROM snapshot) AND name = ?");
   const MembersFile file{
       {metadata.position, metadata.configuration_index, metadata.configuration, {}},
@@ -332,7 +337,7 @@ SnapshotRow StateStore::Impl::write_metadata(Tables& tables,
          "a new snapshot has no lower log index than the stored one");
   SnapshotRow written{generation, row.node, row.storage_id, metadata};
   write_snapshot_row(tables.statements, written);
-  update_members_file(tables, metadata);
+  update_members_file(tables.database, metadata);
   return written;
 }
 
@@ -427,12 +432,13 @@ void StateStore::Impl::begin_incoming(bool is_rewrite) {
 }
 
 std::uint64_t StateStore::Impl::save(const kv::SnapshotChunk& chunk) {
+  const bool is_rewrite = chunk.source == Source::rewrite;
   if (chunk.first) {
-    begin_incoming(chunk.is_rewrite);
+    begin_incoming(is_rewrite);
   }
   if (chunk.state_bytes > 0) {
     const ValueFiles::Usage usage = files.usage();
-    const std::uint64_t kept_bytes = chunk.is_rewrite ? usage.file_bytes - usage.garbage_bytes : 0;
+    const std::uint64_t kept_bytes = is_rewrite ? usage.file_bytes - usage.garbage_bytes : 0;
     require_room(chunk.state_bytes - std::min(chunk.state_bytes, kept_bytes));
   }
   ensure(incoming.has_value(), "a snapshot transfer begins with its first chunk");
@@ -451,10 +457,8 @@ std::uint64_t StateStore::Impl::save(const kv::SnapshotChunk& chunk) {
     write_record(tables.statements, incoming->generation, record.name, record.bytes);
     bytes += kv::approximate_record_bytes(record.name, record.bytes);
   }
-  BlockWriter writer(tables.statements,
-                     files,
-                     {incoming->generation, incoming->usage.next_number},
-                     chunk.is_rewrite);
+  BlockWriter writer(
+      tables.statements, files, {incoming->generation, incoming->usage.next_number}, is_rewrite);
   for (const kv::KeyValue& kv : chunk.kvs) {
     writer.add({.key = kv.key, .versioned = kv.versioned});
   }
@@ -462,15 +466,60 @@ std::uint64_t StateStore::Impl::save(const kv::SnapshotChunk& chunk) {
     writer.add(change);
   }
   writer.flush();
-  SnapshotRow written =
-      chunk.metadata ? write_metadata(tables, incoming->generation, *chunk.metadata) : row;
-  if (chunk.metadata && chunk.is_rewrite) {
+  SnapshotRow written = row;
+  if (chunk.metadata && chunk.source == Source::leader) {
+    write_snapshot_row(tables.statements,
+                       {incoming->generation, row.node, row.storage_id, *chunk.metadata});
+  } else if (chunk.metadata) {
+    written = write_metadata(tables, incoming->generation, *chunk.metadata);
+  }
+  if (chunk.metadata && is_rewrite) {
     files.end_rewrite();
   }
   files.commit(transaction);
+  if (chunk.source == Source::leader) {
+    files.forget_values(incoming->generation);
+  }
   incoming->usage.add(writer.usage());
   row = std::move(written);
   return bytes + writer.usage().bytes;
+}
+
+kv::Snapshot StateStore::Impl::load_incoming(const kv::SnapshotLoad& load) {
+  incoming->tables.reset();
+  const std::unique_ptr<VerifiedState> state =
+      load_received_state(directory, open_database(incoming_file));
+  if (!load.matches_history(state->state_machine)) {
+    throw CorruptionError("its history does not match the leader's digest");
+  }
+  update_members_file(state->database, state->row.metadata);
+  files.take_over(std::move(state->files));
+  row = state->row;
+  return {row.metadata, std::move(state->state_machine), std::move(state->sessions)};
+}
+
+std::uint64_t StateStore::Impl::save(const kv::SharedSnapshotLoad& load) {
+  ensure(incoming && incoming->tables != nullptr, "a load follows the last chunk");
+  ensure(load->metadata.position.index >= row.metadata.position.index,
+         "a new snapshot has no lower log index than the stored one");
+  current.reset();
+  load->old_store = {};
+  files.forget_values(row.generation);
+  try {
+    load->result = load_incoming(*load);
+  } catch (const CorruptionError& error) {
+    load->error = std::string("the snapshot failed verification: ") + error.what();
+  } catch (const SqliteError& error) {
+    load->error = std::string("the snapshot cannot be read: ") + error.what();
+  } catch (const NoSpaceError& error) {
+    load->error = error.what();
+  }
+  if (load->result) {
+    install_incoming();
+  } else {
+    begin_incoming(false);  // The reload may need the space.
+  }
+  return 0;
 }
 
 // There is no way back, so any failure aborts the process.
@@ -566,7 +615,8 @@ StateStore StateStore::open(DataDirectory& directory,
   impl->value_damage = state->value_damage;
   impl->current =
       std::make_unique<Impl::Current>(*impl, std::move(state->database), std::move(state->usage));
-  impl->try_writing([&] { impl->update_members_file(*impl->current, impl->row.metadata); });
+  impl->try_writing(
+      [&] { impl->update_members_file(impl->current->database, impl->row.metadata); });
   return StateStore(std::move(impl));
 }
 

@@ -15,13 +15,14 @@
 // log entry. It is loaded into memory at startup. Only large values stay on disk, in files beside
 // it.
 //
-// There are three kinds of write (kv::SnapshotWrite), and each is atomic:
+// There are four kinds of write (kv::SnapshotWrite), and each is atomic:
 //
 //   * A delta is a local, incremental snapshot. It stores only what has changed since the previous
 //     snapshot, so its cost does not depend on the size of the state.
-//   * A chunk is part of a complete snapshot from the leader. Chunks fill incoming.db, and
-//     the last one renames it to state.db. An interrupted transfer therefore leaves the old
-//     snapshot intact, and a repair needs nothing of a damaged file.
+//   * A chunk is part of a complete snapshot. Chunks fill incoming.db, so an interrupted transfer
+//     leaves the old snapshot intact, and a repair needs nothing of a damaged file. The last chunk
+//     renames that file to state.db, unless it comes from the leader.
+//   * A load reads the leader's snapshot from incoming.db, and renames it if it is intact.
 //   * Restored values, which another member has supplied, are appended like those of a delta.
 //
 // The database has a rollback journal, so a new value is written once.

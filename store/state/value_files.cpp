@@ -89,6 +89,22 @@ void ValueFiles::delete_orphans() {
   }
 }
 
+void ValueFiles::forget_values(std::uint64_t generation) {
+  for (auto& [number, open] : files_) {
+    if (open.generation == generation) {
+      std::erase_if(open.references, [](const Reference& reference) {
+        return !reference.value.cell()->is_shared();
+      });
+    }
+  }
+}
+
+void ValueFiles::take_over(ValueFiles&& loaded) {
+  for (auto& [number, open] : loaded.files_) {
+    files_.insert_or_assign(number, std::move(open));
+  }
+}
+
 std::uint64_t ValueFiles::choose_file(std::uint64_t generation) {
   for (const auto& [number, open] : files_) {
     if (open.generation == generation && open.size < open.size_max) {

@@ -69,6 +69,14 @@ class ValueFiles {
   // Deletes the files from which nothing was adopted. Call it after the last adopt().
   void delete_orphans();
 
+  // ---- Received snapshots ----
+
+  // Frees the records of those values of `generation` that no reader holds. Their files stay until
+  // keep_only() releases them, but their blocks can no longer be changed.
+  void forget_values(std::uint64_t generation);
+  // Takes over the files that `loaded` has adopted, in place of those with the same numbers.
+  void take_over(ValueFiles&& loaded);
+
   // ---- Transactions ----
 
   // Writes the bytes of `loaded`, a copy of `value`, for `block`. Requires:

@@ -3,8 +3,10 @@
 import contextlib
 import os
 import pathlib
+import re
 import shutil
 import sys
+import tempfile
 import time
 
 from harness import REPOSITORY, Cluster, EtcdCluster, Ports, Process, gateway, http_addresses, tls_context, wait_until
@@ -108,21 +110,22 @@ class LargeCluster(Measurements, Cluster):
 
 
 class ComparedCluster(Measurements, EtcdCluster):
-    """Three members of the system `name`. `command` runs etcd or `graftd etcd`.
+    """`size` members of the system `name`. `command` runs etcd or `graftd etcd`.
 
     `certificates` is a directory with ca.crt, tls.crt and tls.key for mutual TLS on the client and
     peer ports, or None. `variables` are added to the environment. `distance_ms` is added to the round trip between
     the member `distant` and the others.
     """
 
-    def __init__(self, name, command, certificates, variables, distance_ms=0):
+    def __init__(self, name, command, certificates, variables, distance_ms=0, size=3):
         scheme = "https" if certificates else "http"
-        super().__init__(3, scheme=scheme, peer_scheme=scheme)
+        super().__init__(size, scheme=scheme, peer_scheme=scheme)
         self.name = name
         self.certificates = certificates
         self.distance_ms = distance_ms
         self.distant = self.members[-1]
         self.relay = Process("relay", os.path.join(self.directory, "relay"))
+        self.cgroup = None
         for member in self.members:
             member.program = command
             member.environment = {**os.environ, **variables}
@@ -132,7 +135,25 @@ class ComparedCluster(Measurements, EtcdCluster):
 
     def __exit__(self, *exception):
         self.relay.kill()
-        super().__exit__(*exception)
+        try:
+            super().__exit__(*exception)
+        finally:
+            if self.cgroup:
+                self.cgroup.rmdir()
+
+    def limit_memory(self, limit_bytes):
+        """Makes the members start in one new cgroup without swap. Raises OSError without the right to create it."""
+        if version_1 := re.search(r":memory:(.*)", pathlib.Path("/proc/self/cgroup").read_text("utf-8")):
+            parent = f"/sys/fs/cgroup/memory{version_1[1]}"
+            settings = {"memory.limit_in_bytes": limit_bytes, "memory.swappiness": 0}
+        else:
+            parent = "/sys/fs/cgroup"  # In version 2, only the root may have both processes and limited children.
+            settings = {"memory.max": limit_bytes, "memory.swap.max": 0}
+        self.cgroup = pathlib.Path(tempfile.mkdtemp(prefix="graftd-bench-", dir=parent))
+        for name, value in settings.items():
+            (self.cgroup / name).write_text(str(value))
+        for member in self.members:
+            member.program = ["sh", "-c", 'echo $$ >"$0/cgroup.procs" && exec "$@"', self.cgroup, *member.program]
 
     def tls_flags(self):
         files = {"cert-file": "tls.crt", "key-file": "tls.key", "trusted-ca-file": "ca.crt"}

@@ -1,4 +1,4 @@
-"""Benchmarks three members of `graftd etcd` against three of etcd over gRPC, and prints a Markdown table.
+"""Benchmarks `graftd etcd` against etcd over gRPC, and prints a Markdown table.
 
 GRAFTD names the graftd binary (default: the release build), and ETCD the etcd binary (default: etcd).
 The data directories are created in TMPDIR. Each result is also printed to standard error as soon as it
@@ -18,6 +18,7 @@ import tempfile
 from bench import workloads
 from bench.clusters import ComparedCluster
 from harness import graftd, real_etcd
+from harness.grpc_client import GrpcError
 from harness.objects import GIB, parse_size
 
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -74,7 +75,8 @@ class Comparison:
         if not set(names) & set(self.options.only):
             return
         selected = [names[0], *(name for name in names[1:] if name in self.options.only)]
-        for tls in TLS_MODES[self.options.tls]:
+        modes = [scenario.tls] if scenario.tls else TLS_MODES[self.options.tls]
+        for tls in modes:
             for _ in range(self.options.rounds if scenario.is_repeated else 1):
                 for system in self.commands:
                     self.run_round(scenario, selected, system, tls)
@@ -85,7 +87,7 @@ class Comparison:
             command = [os.path.join(self.directory, "cloud_disk"), str(CLOUD_DISK_LATENCY_MS),
                        str(CLOUD_DISK_MIB_PER_S), *command]
         return ComparedCluster(system, command, self.directory if tls == "mutual" else None, scenario.variables,
-                               scenario.distance_ms)
+                               scenario.distance_ms, scenario.members)
 
     def run_round(self, scenario, names, system, tls):
         """Runs workloads on a new cluster. A failure is recorded, so that the other results are not lost."""
@@ -93,15 +95,18 @@ class Comparison:
         run = workloads.Run(cluster, os.path.join(self.directory, "load"), self.options)
         try:
             with cluster:
+                if scenario.memory_limit:
+                    cluster.limit_memory(scenario.memory_limit)
                 cluster.start().settle()
                 term = cluster.term()
                 for name in names:
                     for measurement, result in scenario.workloads[name](run):
                         print(f"{system}, TLS {tls}: {measurement}: {format_result(result)}", file=sys.stderr)
                         self.results[measurement][tls, system].append(result)
-                if cluster.term() != term:
+                # A single member has no rival, and may have been killed at its memory limit.
+                if scenario.members > 1 and cluster.term() != term:
                     run.problems.append("there was an election")
-        except (AssertionError, OSError, subprocess.SubprocessError, ZeroDivisionError) as error:
+        except (AssertionError, GrpcError, OSError, subprocess.SubprocessError, ZeroDivisionError) as error:
             run.problems.append(f"aborted: {error}")
         self.problems += [f"{system}, TLS {tls}, {' and '.join(names)}: {problem}" for problem in run.problems]
 
@@ -113,7 +118,7 @@ class Comparison:
         rows = [header, ["---", "---"] + ["---:"] * (len(header) - 2)]
         for measurement, rounds in self.results.items():
             medians = {key: statistics.median(results) for key, results in rounds.items()}
-            for tls in TLS_MODES[self.options.tls]:
+            for tls in sorted({tls for tls, _ in rounds}):
                 result = medians.get((tls, "graftd"))
                 row = [measurement, tls, format_result(result)]
                 for reference in (medians.get((tls, system)) for system in references):
@@ -138,8 +143,9 @@ def parse_names(text):
 
 def parse_options():
     parser = argparse.ArgumentParser(prog="scripts/bench.sh", description=__doc__)
-    parser.add_argument("--only", type=parse_names, default=workloads.NAMES, metavar="NAME,...",
-                        help=f"run only these workloads: {', '.join(workloads.NAMES)}")
+    parser.add_argument("--only", type=parse_names, default=workloads.DEFAULT_NAMES, metavar="NAME,...",
+                        help=f"run only these workloads: {', '.join(workloads.NAMES)} "
+                             f"(default: those up to {workloads.DEFAULT_NAMES[-1]})")
     parser.add_argument("--tls", choices=TLS_MODES, default="both",
                         help="mutual TLS on the client and peer ports (default: %(default)s)")
     parser.add_argument("--rounds", type=int, default=3, metavar="N",
@@ -148,6 +154,8 @@ def parse_options():
                         help="duration of such a round (default: %(default)s)")
     parser.add_argument("--steady-seconds", type=float, default=40, metavar="N",
                         help="duration of the steady load (default: %(default)s)")
+    parser.add_argument("--idle-seconds", type=float, default=3600, metavar="N",
+                        help="duration of the workload idle, for each system (default: %(default)s)")
     parser.add_argument("--size", type=parse_size, default="1GiB",
                         help="total size of the values that the loads write (default: %(default)s)")
     parser.add_argument("--before", metavar="PATH", help="also measure this graftd binary, and compare with it")

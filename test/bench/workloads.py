@@ -13,6 +13,7 @@ import re
 import subprocess
 import time
 
+from bench import capacity
 from bench.clusters import START_TIMEOUT_S, drop_page_cache, wait_for_reads
 from harness import http_addresses, objects
 from harness.objects import GIB, MIB
@@ -22,6 +23,7 @@ BATCH = 50
 DISTANCE_MS = 20
 HISTORY_CHANGES_PER_GIB = 300_000
 RESUMED_WATCHES = 2000
+MANY_KEYS = 2_000_000
 LOAD_TIMEOUT_S = 3600
 ETCD_APPLY_FUNCTION = r"EtcdServer\)\.applyAll$"
 
@@ -142,22 +144,30 @@ def fill(run, label, **flags):
     yield f"{label}, bytes written to disk per byte of value", per_member / report["value_bytes"]
 
 
+def heap_mib(run):
+    return max(node.memory_bytes("RssAnon") for node in run.cluster.alive()) / MIB
+
+
 def load(run):
     yield from fill(run, f"load of {run.size_text}")
-    heap = max(node.memory_bytes("RssAnon") for node in run.cluster.alive())
-    yield f"heap after the load of {run.size_text} (MiB)", heap / MIB
+    yield f"heap after the load of {run.size_text} (MiB)", heap_mib(run)
 
 
 def batched_load(run, disk=""):
     yield from fill(run, f"batched load of {run.size_text}{disk}", batch=BATCH, clients=4)
 
 
+def start_s(member):
+    """Starts a member, and returns the time until it serves a linearizable read."""
+    begin = time.monotonic()
+    wait_for_reads(member.start())
+    return time.monotonic() - begin
+
+
 def replace(run):
     follower = run.cluster.followers()[0]
     run.cluster.remove_and_add(follower)
-    begin = time.monotonic()
-    wait_for_reads(follower.start())
-    yield f"replacing a member at {run.size_text} (s)", time.monotonic() - begin
+    yield f"replacing a member at {run.size_text} (s)", start_s(follower)
 
 
 def cold(run):
@@ -165,9 +175,7 @@ def cold(run):
     run.cluster.settle()
     follower.terminate(START_TIMEOUT_S)
     drop_page_cache(follower)
-    begin = time.monotonic()
-    wait_for_reads(follower.start())
-    yield f"cold start at {run.size_text} (s)", time.monotonic() - begin
+    yield f"cold start at {run.size_text} (s)", start_s(follower)
     report = run.load("list", [follower], clients=1, connections=1)
     yield f"first list of {run.size_text} after a cold start (s)", report["count"] / report["rate"]
 
@@ -179,6 +187,17 @@ def steady(run):
     yield f"write latency under steady load at {run.size_text}, p99.9 (ms)", report["p999"]
 
 
+def many_keys(run):
+    label = f"{MANY_KEYS:,} small keys"
+    capacity.create_small_keys(run, MANY_KEYS)
+    yield f"{label}: heap (MiB)", heap_mib(run)
+    follower = run.cluster.followers()[0]
+    follower.terminate(START_TIMEOUT_S)
+    yield f"{label}: restart (s)", start_s(follower)
+    run.cluster.remove_and_add(follower)
+    yield f"{label}: replacing a member (s)", start_s(follower)
+
+
 @dataclasses.dataclass
 class Scenario:
     """Workloads that run in order on one new cluster. The later ones need the data of the first."""
@@ -188,6 +207,9 @@ class Scenario:
     has_cloud_disk: bool = False
     distance_ms: int = 0
     variables: dict = dataclasses.field(default_factory=dict)
+    members: int = 3
+    memory_limit: int = 0  # In bytes, for all members together.
+    tls: str = ""  # The only TLS mode of the scenario, which overrides --tls.
 
 
 SCENARIOS = [
@@ -203,5 +225,18 @@ SCENARIOS = [
     Scenario({"cloud-disk": functools.partial(batched_load, disk=" on a cloud disk")},
              is_repeated=False, has_cloud_disk=True),
     Scenario({"load": load, "cold": cold, "replace": replace, "steady": steady}, is_repeated=False),
+]
+DEFAULT_NAMES = [name for scenario in SCENARIOS for name in scenario.workloads]
+
+# These run only on request, because they need privileges, gigabytes of memory or hours.
+SCENARIOS += [
+    Scenario({"watchers": capacity.watchers}, is_repeated=False, members=1, tls="mutual",
+             memory_limit=capacity.MEMORY_LIMIT),
+    Scenario({"connections": capacity.connections}, is_repeated=False, members=1, tls="mutual"),
+    Scenario({"versions": capacity.versions}, is_repeated=False, members=1, tls="none",
+             memory_limit=capacity.MEMORY_LIMIT),
+    Scenario({"old-list": capacity.old_list}, is_repeated=False, members=1, tls="none"),
+    Scenario({"idle": capacity.idle}, is_repeated=False, members=1, tls="none"),
+    Scenario({"many-keys": many_keys}, is_repeated=False, tls="none"),
 ]
 NAMES = [name for scenario in SCENARIOS for name in scenario.workloads]

@@ -1,6 +1,6 @@
 """The cheapest requests with the largest effect, for every method of both APIs. effects_test.py sends them.
 
-The user "app" may write the prefix "a/", below which STORES puts all data.
+The user "app" may write the prefix "a/", below which STORES puts its data.
 """
 
 import dataclasses
@@ -47,6 +47,7 @@ def keys(prefix, count, length=0, lease=0):
 
 def mixed_store():
     yield from keys(b"a/small/", 120_000, lease=LEASE)
+    yield txn([put(b"other/large", bytes(LARGE))])
     yield from keys(b"a/long/", 8, LARGE)
     yield from (txn([put(key, bytes(LARGE))]) for key in VALUES)
     yield txn([put(LONG_NAME + b"/0")])
@@ -70,6 +71,7 @@ class Case:
     user: str = "app"
     store: str = "mixed"
     writes: bool = False
+    gives_up: bool = False  # The client waits for only 10 ms, and sends the request again.
 
 
 def write(what, body=b"", reply=OK, **options):
@@ -162,7 +164,10 @@ CASES = {
     "GET /v1/usage": [get("/v1/usage?prefix=a/small/"), get("/v1/usage?prefix=a/long/"),
                       get("/v1/usage?prefix=a/", store="huge keys")],
     "POST /v1/txn": [change("/v1/txn", as_json({"if": [{"prefix": "a/", "version": 0, "is": ">"}] * 999,
-                                                "then": [{"put": "a/x", "value": ""}]}), "http 400")],
+                                                "then": [{"put": "a/x", "value": ""}]}), "http 400"),
+                     write("comparisons of one value",
+                           as_json({"if": [{"key": "a/value/0", "value": "a", "is": "<"}] * 45,
+                                    "then": [{"put": "a/x", "value": ""}]}), STARTED, target="/v1/txn")],
     "POST /v1/compact": [change("/v1/compact", user="root")],
     "GET /v1/snapshot": [get("/v1/snapshot", user="root")],
     "POST /v1/leases": [change("/v1/leases?ttl=1h", reply="http 201")],

@@ -7,6 +7,7 @@ load of the machine does not count. The bounds are those of docs/operations/thre
 import asyncio
 import concurrent.futures
 import contextlib
+import dataclasses
 import gzip
 import json
 import os
@@ -21,13 +22,13 @@ import pytest
 from harness import REPOSITORY, Cluster, Node, wait_until
 from harness.grpc_client import Http2Connection
 from harness.wire import TXN, WATCH, Connection, Tally, field, grpc_message, hpack_literal, http_request
-from hostile.effect_table import ALL, CASES, DENIED, LEASE, OK, PADDING, STORES, WAITER_LEASE, Case
+from hostile.effect_table import ALL, CASES, DENIED, LEASE, OK, PADDING, STORES, WAITER_LEASE, WAITS, Case
 
 MIB = 1 << 20
 MEMORY_LIMIT = 512 * MIB
 CLIENT_MEMORY = 64 * MIB
 QUOTA = 126 * MIB
-# The defaults for MEMORY_LIMIT, which is not imposed because that needs a cgroup.
+# Limits that fit in MEMORY_LIMIT, which is not imposed because that needs a cgroup.
 FLAGS = ["-quota-bytes", str(QUOTA), "-client-memory", str(CLIENT_MEMORY), "-pending-bytes-max", "32MiB",
          "-bcrypt-cost", "4", "-access-rules", "etcd"]
 CLIENT_GROWTH_MAX = CLIENT_MEMORY * 5 // 4 + 64 * MIB
@@ -39,6 +40,10 @@ CALLS = 4  # On each connection.
 ATTACK_S = 2  # An attack ends earlier if the member becomes idle.
 DEADLINE_S = 120
 GZIP = hpack_literal(b"grpc-encoding", b"gzip")
+SHORT_TIMEOUT = hpack_literal(b"grpc-timeout", b"10m")
+IMPATIENT_CONNECTIONS = 32
+# A write that also waits for the threads that read values.
+COLD_WRITE = {"if": [{"key": "other/large", "value": "a", "is": "<"}] * 3, "then": [{"put": "other", "value": ""}]}
 
 
 def methods():
@@ -180,6 +185,23 @@ async def send_requests(member, requests, tally):
         await connection.hold()
 
 
+async def keep_giving_up(member, method, token, case, message, tally):
+    """Sends the request with a short timeout, disconnects soon after that, and starts over."""
+    target = case.target.replace("&timeout=1m", "") + ("&" if "?" in case.target else "?") + "timeout=10ms"
+
+    async def send_once():
+        if not method.startswith("/"):
+            return await send_requests(member, http_request(method.split()[0], target, token, case.body), tally)
+        with contextlib.closing(await connect(member, token, tally)) as connection:
+            stream = await connection.open_stream(method, headers=GZIP + SHORT_TIMEOUT)
+            await connection.write(stream, message, end=method != WATCH)
+            return await connection.read_forever()
+    while True:
+        with contextlib.suppress(OSError):  # Includes TimeoutError.
+            async with asyncio.timeout(0.05):
+                await send_once()
+
+
 def measure(member, case, tally):
     """Writes as another user until the attack is over. Returns the longest wait and the most disk space."""
     begin, deadline, wait_s, disk, idle_rounds = member.cpu_s(), time.monotonic() + DEADLINE_S, 0, 0, 0
@@ -194,18 +216,29 @@ def measure(member, case, tally):
     return wait_s, disk
 
 
+def measure_backlog(member, *_):
+    """Like measure(), but lets the work of abandoned requests pile up first."""
+    time.sleep(ATTACK_S)
+    before = member.cpu_s()
+    member.call("POST", "/v1/txn?timeout=1m", COLD_WRITE, "other")
+    return member.cpu_s() - before, member.disk_bytes()
+
+
 async def attack(member, method, case, tally):
     """Half of the gRPC connections read their responses. A write also has watchers on every thread.
 
-    A read begins with a single call, because the member may evict every connection that makes several.
+    A read begins with a single call, because the others may wait behind responses that are never read.
+    bursts_test.py requires that clients that all read are all served.
     """
     token = member.tokens[case.store, case.user]
     watch = grpc_message(field(1, ALL + field(6, 1)))
     compressed = gzip.compress(case.body)
+    message = struct.pack(">BI", 1, len(compressed)) + compressed
 
     def send(calls, reads):
+        if case.gives_up:
+            return keep_giving_up(member, method, token, case, message, tally)
         if method.startswith("/"):
-            message = struct.pack(">BI", 1, len(compressed)) + compressed
             return send_calls(member, method, token, [message] * calls, tally, reads)
         return send_requests(member, http_request(method.split()[0], case.target, token, case.body) * calls, tally)
     tasks = [asyncio.create_task(send_calls(member, WATCH, token, [watch] * CALLS, Tally(), False))
@@ -213,9 +246,10 @@ async def attack(member, method, case, tally):
     if case.reply and not case.writes:
         tasks.append(asyncio.create_task(send(1, True)))
         await asyncio.to_thread(wait_until, f"the reply {case.reply}", lambda: tally.replies[case.reply], DEADLINE_S)
-    tasks += [asyncio.create_task(send(CALLS, number % 2 == 0)) for number in range(CONNECTIONS)]
+    connections = IMPATIENT_CONNECTIONS if case.gives_up else CONNECTIONS
+    tasks += [asyncio.create_task(send(CALLS, number % 2 == 0)) for number in range(connections)]
     with concurrent.futures.ThreadPoolExecutor(1) as pool:
-        result = await asyncio.wrap_future(pool.submit(measure, member, case, tally))
+        result = await asyncio.wrap_future(pool.submit(measure_backlog if case.gives_up else measure, member, case, tally))
     for task in tasks:
         task.result() if task.done() else task.cancel()
     return result
@@ -244,6 +278,10 @@ def all_cases():
     for method, needs_admin in dict(methods()).items():
         for case in CASES.get(short_name(method), []) + [denied_case(method)] * needs_admin:
             yield pytest.param(method, case, id=f"{short_name(method)}, {case.what} ({case.store})")
+        for case in CASES.get(short_name(method), []):
+            if case.store == "mixed":
+                yield pytest.param(method, dataclasses.replace(case, gives_up=True, reply=WAITS),
+                                   id=f"{short_name(method)}, {case.what} (impatient)")
 
 
 @pytest.fixture(scope="module")

@@ -187,4 +187,42 @@ TEST_CASE_FIXTURE(ColdCluster, "a snapshot replaces the state while a comparison
   CHECK(run("local_get n1 b") == Contains("found equal"));
 }
 
+TEST_CASE_FIXTURE(ColdCluster, "a member that loads a snapshot votes, and lets its reads wait") {
+  const NodeId n2{"n2"};
+  run_with_loads("tick_and_stabilize n0 1", 40);
+  run_with_loads("put n0 b=" + value + "; tick_and_stabilize n0 2 n0 n2; drop n0>n1", 10);
+  cluster.hold_snapshot_writes(n1, true);
+  for (int round = 0; round < 100 && cluster.status_of(n1).keys > 0; ++round) {
+    run_with_loads("tick_and_stabilize n0 1", 1);
+    cluster.finish_snapshot_write(n1);
+  }
+  REQUIRE(cluster.status_of(n1).keys == 0);
+  CHECK(cluster.status_of(n1).service.has(ServiceState::lagging));
+  CHECK(run("local_get n1 b") != Contains("responds"));
+
+  SUBCASE("the load ends") {
+    cluster.hold_snapshot_writes(n1, false);
+    CHECK(run_with_loads("tick n1", 1) == Contains(value.c_str()));
+  }
+  SUBCASE("the leader fails") {
+    run("crash n0; sleep * 1000; tick n2; stabilize n1 n2");
+    CHECK(cluster.status_of(n2).role == RaftRole::leader);
+  }
+  SUBCASE("the member crashes") {
+    cluster.crash(n1);
+    cluster.start(n1);
+    CHECK(cluster.status_of(n1).keys == 1);
+  }
+}
+
+TEST_CASE_FIXTURE(ColdCluster, "a response stops waiting for the disk when its client has left") {
+  run("local_get n0 a");
+  cluster.step(n0,
+               replica::ClientRequest{.id = {1000},
+                                      .request = kv::GetRequest{"a", kv::ReadConsistency::local},
+                                      .deadline = Instant::max(),
+                                      .is_awaited = [](Instant) { return false; }});
+  CHECK(finish_load(n0) == Contains("its values waited for the disk"));
+}
+
 }  // namespace graftd::scenarios

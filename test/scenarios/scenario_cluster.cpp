@@ -169,6 +169,9 @@ void ScenarioCluster::complete_snapshot_write(Server& server) const {
   if (evicts_values) {
     sim::evict_values(*server.snapshot_write);
   }
+  if (const auto* load = std::get_if<kv::SharedSnapshotLoad>(&*server.snapshot_write)) {
+    server.disk.load_incoming(**load);
+  }
   server.disk.apply(*std::exchange(server.snapshot_write, std::nullopt));
   server.loop->step(replica::SnapshotWritten{Duration(1), 0});
 }

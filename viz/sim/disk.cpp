@@ -38,6 +38,19 @@ void evict_all(const auto& versions) {
   }
 }
 
+// Returns the versions with each large value on the disk. Received ones have no cells yet.
+template <class Version>
+std::vector<Version> with_cells(std::vector<Version> versions) {
+  for (Version& version : versions) {
+    if (kv::Value& value = version.versioned.value; value.cell() == nullptr && value.is_large()) {
+      auto cell = std::make_unique<SimulatedCell>(value.bytes());
+      cell->is_evicted = true;
+      value = kv::Value(std::move(cell));
+    }
+  }
+  return versions;
+}
+
 }  // namespace
 
 SharedBytes SimulatedCell::read(Reach reach) {
@@ -59,6 +72,17 @@ std::unique_ptr<kv::ValueCell> SimulatedCell::clone() const {
   copy->is_evicted = is_evicted;
   copy->is_damaged = is_damaged;
   return copy;
+}
+
+const kv::SnapshotMetadata* replacement_in(const kv::SnapshotWrite& write) {
+  if (const auto* load = std::get_if<kv::SharedSnapshotLoad>(&write)) {
+    return (*load)->error.empty() ? &(*load)->metadata : nullptr;
+  }
+  const auto* chunk = std::get_if<kv::SnapshotChunk>(&write);
+  if (chunk == nullptr || !chunk->metadata || chunk->source == kv::SnapshotChunk::Source::leader) {
+    return nullptr;
+  }
+  return &*chunk->metadata;
 }
 
 void evict_values(const kv::SnapshotWrite& write) {
@@ -326,24 +350,51 @@ void Disk::save(const kv::SnapshotChunk& chunk) {
   for (const kv::StateRecord& record : chunk.records) {
     incoming_->update_record(record.name, record.bytes);
   }
-  for (const kv::KeyValue& kv : chunk.kvs) {
+  for (const kv::KeyValue& kv : with_cells(chunk.kvs)) {
     incoming_->update_key(kv.key, kv.versioned);
     incoming_->base.insert_or_assign(kv.key, kv.versioned);
   }
-  for (const kv::KeyVersion& change : chunk.changes) {
+  for (const kv::KeyVersion& change : with_cells(chunk.changes)) {
     incoming_->add_change(change);
   }
-  if (chunk.metadata) {
-    const auto detail = [&] { return fmt::format("at {}", chunk.metadata->position.index.value); };
-    require(chunk.metadata->position.index >= snapshot_.position.index,
-            "the stored snapshot index never decreases (S3)",
-            detail);
-    content_ = std::move(*incoming_);
-    incoming_.reset();
-    content_.compact(chunk.metadata->revisions.compacted);
-    snapshot_ = *chunk.metadata;
-    require(verify_state_hash(), "the received snapshot chunks match the state hash", detail);
+  if (chunk.metadata && chunk.source != kv::SnapshotChunk::Source::leader) {
+    install_incoming(*chunk.metadata);
   }
+}
+
+void Disk::load_incoming(kv::SnapshotLoad& load) const {
+  load.old_store = {};
+  Disk received(storage_id_, {});
+  received.content_ = incoming_.value();
+  received.content_.compact(load.metadata.revisions.compacted);
+  received.snapshot_ = load.metadata;
+  try {
+    kv::Snapshot snapshot = received.load_snapshot();
+    require(load.matches_history(snapshot.state_machine), "the history matches its digest", [] {
+      return std::string();
+    });
+    load.result = std::move(snapshot);
+  } catch (const InvariantViolation& violation) {
+    load.error = violation.what();
+  }
+}
+
+void Disk::save(const kv::SharedSnapshotLoad& load) {
+  if (load->error.empty()) {
+    install_incoming(load->metadata);
+  }
+}
+
+void Disk::install_incoming(const kv::SnapshotMetadata& metadata) {
+  const auto detail = [&] { return fmt::format("at {}", metadata.position.index.value); };
+  require(metadata.position.index >= snapshot_.position.index,
+          "the stored snapshot index never decreases (S3)",
+          detail);
+  content_ = std::move(incoming_.value());
+  incoming_.reset();
+  content_.compact(metadata.revisions.compacted);
+  snapshot_ = metadata;
+  require(verify_state_hash(), "the received snapshot chunks match the state hash", detail);
 }
 
 const Disk::ConfigurationEntry& Disk::configuration_at(Index index) const {

@@ -82,6 +82,11 @@ class Disk {
   // incomplete snapshot. Throws InvariantViolation if the stored data is inconsistent.
   replica::RecoveredState recover();
 
+  // Returns the stored snapshot. Throws InvariantViolation if it is inconsistent.
+  kv::Snapshot load_snapshot() const;
+  // Sets the result or the error of `load`, as the real store does. Call it before apply().
+  void load_incoming(kv::SnapshotLoad& load) const;
+
   // Returns the Raft hard state (term and vote) that has been made durable.
   const raft::HardState& hard_state() const { return hard_state_; }
 
@@ -145,10 +150,10 @@ class Disk {
   void compact(const Position& to);
   void save(const kv::SnapshotDelta& delta);
   void save(const kv::SnapshotChunk& chunk);
+  void save(const kv::SharedSnapshotLoad& load);
+  void install_incoming(const kv::SnapshotMetadata& metadata);
 
   void save(const kv::RestoredValues&) {}  // The model has no places of values.
-
-  kv::Snapshot load_snapshot() const;
 
   struct StoredRecord {
     std::string bytes;
@@ -223,6 +228,9 @@ class SimulatedCell final : public kv::ValueCell {
   SharedBytes bytes_;
   bool has_failed_ = false;
 };
+
+// Returns the metadata of the full snapshot with which `write` replaces the stored one, or null.
+const kv::SnapshotMetadata* replacement_in(const kv::SnapshotWrite& write);
 
 // Moves the large values of a completed write out of memory, as the real store does.
 void evict_values(const kv::SnapshotWrite& write);

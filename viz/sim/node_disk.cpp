@@ -20,7 +20,7 @@ constexpr Duration space_check_interval = std::chrono::milliseconds(500);
 
 bool is_repair(const kv::SnapshotWrite& write) {
   if (const auto* chunk = std::get_if<kv::SnapshotChunk>(&write)) {
-    return chunk->is_rewrite || chunk->state_bytes > 0;
+    return chunk->source == kv::SnapshotChunk::Source::rewrite || chunk->state_bytes > 0;
   }
   return std::holds_alternative<kv::RestoredValues>(write);
 }
@@ -249,12 +249,15 @@ void Node::complete_snapshot_write(std::uint64_t generation, Duration backoff) {
     crash("disk error");
     return;
   }
+  if (const auto* load = std::get_if<kv::SharedSnapshotLoad>(&write);
+      load != nullptr && storage_ == nullptr) {
+    disk_.load_incoming(**load);
+  }
   disk_.apply(write);
   if (storage_ == nullptr) {
     evict_values(write);
   }
-  const auto* chunk = std::get_if<kv::SnapshotChunk>(&write);
-  if (chunk != nullptr && chunk->metadata) {
+  if (replacement_in(write) != nullptr) {
     is_state_unreadable = false;
   }
   observer_.on_snapshot_written(*this, write);

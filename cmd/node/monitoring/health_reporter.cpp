@@ -363,7 +363,7 @@ void HealthReporter::add_limits(const Inputs& inputs, health::MemberReport& repo
                   .used = report.live_bytes + report.history_bytes,
                   .limit = report.quota_bytes,
                   .what = "stored data",
-                  .setting = "the quota",
+                  .setting = report.is_memory_scarcer ? "the members' memory" : "the quota",
                   .consumer = report.names.largest_prefix});
   const bool has_trend = samples_.size() > 3 * step && sample(3 * step).leases;
   for (std::size_t i = 0; i < uses.size(); ++i) {

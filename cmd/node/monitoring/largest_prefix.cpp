@@ -58,6 +58,9 @@ void LargestPrefix::start_read(const std::string& prefix) {
 }
 
 void LargestPrefix::run_slice() {
+  if (replica_.store().size() == 0 && replica_.store().history().size() == 0) {
+    read_.reset();  // The member is loading a snapshot.
+  }
   kv::WorkBudget work(prefix_slice_work);
   kv::ResultBudget unused;
   next_search_ = next_search_ + prefix_slice_rest;

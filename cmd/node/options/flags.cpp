@@ -231,8 +231,10 @@ std::vector<Row> general_rows(Flags& flags, Options& options) {
        Setting::http_threads},
       {"client-memory",
        size(options.client_memory_bytes, client_memory_min, 1024 * gibibyte),
-       "memory for all client connections, requests, watches and unsent responses; at the limit, "
-       "the largest consumer is slowed or disconnected (default 512MiB, less on a small machine)",
+       "most memory for all client connections, requests, watches and unsent responses; at the "
+       "limit, "
+       "the largest consumer is slowed or disconnected (default: what the store leaves free, and "
+       "at most 1536MiB without a memory limit)",
        by_variable,
        Setting::client_memory},
       {"quota-bytes",

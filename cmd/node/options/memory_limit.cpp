@@ -119,6 +119,7 @@ MemoryLimit find_memory_limit(std::size_t http_threads) {
   const std::uint64_t unused =
       (fixed_thread_count + http_threads) * store::thread_stack_bytes + store::region_bytes_max;
   add("the machine's memory", machine, machine / 4);
+  limits.back().is_shared = true;
   add("the cgroup's memory limit", read_cgroup_memory_limit(), 0);
   add("RLIMIT_DATA", read_resource_limit(RLIMIT_DATA), unused);
   add("RLIMIT_AS", read_resource_limit(RLIMIT_AS), unused + mapped_code_bytes);

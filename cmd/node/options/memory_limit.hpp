@@ -14,6 +14,7 @@ struct MemoryLimit {
   std::string source;              // For messages, such as "the cgroup's memory limit".
   std::uint64_t bytes = 0;         // The limit itself.
   std::uint64_t usable_bytes = 0;  // What remains for the store, the Raft log and the clients.
+  bool is_shared = false;          // True for the machine's memory, which other programs use too.
 };
 
 // Returns the limit that leaves the least usable memory, among the machine's memory, the cgroup's

@@ -10,9 +10,19 @@
 
 namespace graftd::node {
 
-// Lowers the defaults of -client-memory and of the limits on the log and on pending requests, if
+// Sets the default of -client-memory, and lowers the limits on the log and on pending requests if
 // the memory is too small for them. Call it before the flags are applied.
 void scale_defaults_to_memory(Options& options);
+
+// Returns the memory that clients may use even beside a full store.
+std::uint64_t guaranteed_client_memory(const Options& options);
+
+// Returns what clients may use in addition while the store takes `store_bytes` (kv::Cost::memory).
+// The result changes in steps of one MiB.
+std::uint64_t spare_client_memory(const Options& options, std::uint64_t store_bytes);
+
+// Returns what the operator must raise to give clients more memory.
+std::string name_client_memory_bound(const Options& options);
 
 // Returns the default of -quota-bytes, a whole number of MiB: 2 GiB or a quarter of a smaller disk,
 // but at least what fits in memory, up to 4 GiB.

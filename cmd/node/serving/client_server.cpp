@@ -3,6 +3,7 @@
 #include "cmd/cli/logging/log.hpp"
 #include "cmd/node/monitoring/metrics.hpp"
 #include "cmd/node/monitoring/request_log.hpp"
+#include "cmd/node/options/sizing.hpp"
 #include "core/duration.hpp"
 #include "core/ensure.hpp"
 #include "net/encoding/json_size.hpp"
@@ -236,8 +237,8 @@ net::ClientBudgetOptions make_budget_options(const Options& options) {
        2048,
        options.open_files_max / 3});
   net::ClientBudgetOptions budget = service::client_port_budget(
-      options.replica, options.client_memory_bytes, options.open_files_max - value_files);
-  budget.flag = options.name_of(Setting::client_memory);
+      options.replica, guaranteed_client_memory(options), options.open_files_max - value_files);
+  budget.flag = name_client_memory_bound(options);
   return budget;
 }
 

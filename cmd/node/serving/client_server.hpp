@@ -229,7 +229,7 @@ class ClientServer {
   auth::AuthService& auth_service() { return auth_service_; }
 
   // Returns the budget that all client connections of this node share.
-  const net::ClientBudget& budget() const { return *budget_; }
+  net::ClientBudget& budget() const { return *budget_; }
 
   // Returns what the clients have done recently.
   net::Activity& activity() const { return budget_->activity(); }

@@ -167,7 +167,7 @@ void LogWriterThread::check_space(bool out_of_space) const {
   }
 }
 
-void ValueReaderThreads::submit(kv::SharedValueLoad load) {
+void ValueReaderThreads::submit(const kv::SharedValueLoad& load) {
   const bool is_small =
       load->values.size() <= 2 && load->values.front().size() < kv::load_batch_bytes;
   net::Worker* worker = &large_;
@@ -176,17 +176,21 @@ void ValueReaderThreads::submit(kv::SharedValueLoad load) {
   } else if (is_small) {
     worker = &small_;
   }
-  const bool accepted = worker->submit([this, load = std::move(load)] {
+  const bool accepted = worker->submit([this, queued = std::weak_ptr(load)] {
+    const kv::SharedValueLoad wanted = queued.lock();
+    if (wanted == nullptr) {
+      return;
+    }
     try {
-      if (load->only_verifies) {
-        verify_all(load->values);
+      if (wanted->only_verifies) {
+        verify_all(wanted->values);
       } else {
-        store::values::load_all(load->values);
+        store::values::load_all(wanted->values);
       }
-      done_({load});
+      done_({wanted});
     } catch (const store::values::DamagedValueError& error) {
       on_damage_({integrity::Fault::values, error.what()});
-      done_({.load = load, .has_failed = true});
+      done_({.load = wanted, .has_failed = true});
     }
   });
   ensure(accepted, "a worker without limits accepts a task");

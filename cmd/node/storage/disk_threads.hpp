@@ -96,8 +96,8 @@ class ValueReaderThreads {
   ValueReaderThreads(std::function<void(replica::ValuesLoaded)> done, DamageCallback on_damage)
       : done_(std::move(done)), on_damage_(std::move(on_damage)) {}
 
-  // Starts `load` and returns immediately.
-  void submit(kv::SharedValueLoad load);
+  // Queues `load` and returns immediately. It is skipped if its owner drops it meanwhile.
+  void submit(const kv::SharedValueLoad& load);
 
  private:
   std::function<void(replica::ValuesLoaded)> done_;

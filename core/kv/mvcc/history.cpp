@@ -49,12 +49,15 @@ bool History::insert(KeyChange change, const Stamp& stamp) {
   } else if (const auto tombstone = tombstones_.find(change.key); tombstone != tombstones_.end()) {
     change.previous_revision = tombstone->second;
   }
+  change.previous_link = freed_changes_ - 1;
+  change.skip_link = change.previous_link;
   if (change.previous_revision != Revision{} && change.previous_revision >= retained_ &&
       change.previous_revision < change.revision) {
     std::size_t previous_index = index_of(change.previous_revision, change.key);
     if (previous_index == changes_.size() || changes_[previous_index].key != change.key) {
       return false;
     }
+    link(change, previous_index);
     while (has_repeat_change(previous_index)) {
       ++previous_index;
     }
@@ -76,6 +79,22 @@ bool History::insert(KeyChange change, const Stamp& stamp) {
   digest_ += digest_of(change);
   changes_.push_back(std::move(change));
   return true;
+}
+
+// Two consecutive skips of equal length merge into one, as the digits of a skew binary number do.
+void History::link(KeyChange& change, std::size_t previous) const {
+  change.previous_link = static_cast<std::uint32_t>(freed_changes_ + previous);
+  change.skip_link = change.previous_link;
+  change.skip_level = 1;
+  const KeyChange& first = changes_[previous];
+  if (follow(first.skip_link) >= size()) {
+    return;
+  }
+  const KeyChange& second = changes_[follow(first.skip_link)];
+  if (first.skip_level == second.skip_level && follow(second.skip_link) < size()) {
+    change.skip_link = second.skip_link;
+    change.skip_level = static_cast<std::uint8_t>(first.skip_level + 1);
+  }
 }
 
 std::uint64_t History::digest_of(const KeyChange& change) {
@@ -219,6 +238,9 @@ bool History::operator==(const History& other) const {
         std::max(a.previous_revision, b.previous_revision) < compacted_) {
       a.previous_revision = b.previous_revision;
     }
+    a.previous_link = b.previous_link;
+    a.skip_link = b.skip_link;
+    a.skip_level = b.skip_level;
     return a == b && stamps_.of(a.revision) == other.stamps_.of(b.revision);
   };
   return compacted_ == other.compacted_ &&
@@ -260,23 +282,19 @@ Revision History::last_change_revision(std::string_view key, const VersionedValu
   return tombstone == tombstones_.end() ? Revision{} : tombstone->second;
 }
 
-std::optional<std::vector<std::size_t>> History::changes_of(std::string_view key,
-                                                            const VersionedValue* current,
-                                                            Revision from) const {
-  constexpr std::size_t changes_max = 1000;
-  std::vector<std::size_t> indexes;
-  for (Revision revision = last_change_revision(key, current); revision >= from;) {
-    if (indexes.size() >= changes_max) {
-      return std::nullopt;
+std::size_t History::first_change_since(std::string_view key, Revision from, Revision later) const {
+  const std::size_t begin = index_of(from);
+  std::size_t index = std::min(index_of(later, key), size() - 1);  // The key may be damaged.
+  while (changes_[index].previous_revision >= from) {
+    const KeyChange& change = changes_[index];
+    std::size_t earlier = follow(change.skip_link);
+    if (earlier < begin || earlier >= index) {
+      earlier = follow(change.previous_link);
     }
-    indexes.push_back(find_change(key, revision));
-    revision = changes_[indexes.back()].previous_revision;
-    while (has_repeat_change(indexes.back())) {
-      indexes.push_back(indexes.back() + 1);
-    }
+    ensure(earlier < index, "a change is linked to the retained one before it");
+    index = earlier;
   }
-  std::ranges::sort(indexes);
-  return indexes;
+  return index;
 }
 
 const VersionedValue* History::find(std::string_view key,
@@ -287,18 +305,9 @@ const VersionedValue* History::find(std::string_view key,
   if (last <= revision) {
     return current;
   }
-  const KeyChange* change = &changes_[find_change(key, last)];
-  while (change->previous_revision > revision) {
-    change = &changes_[find_change(key, change->previous_revision)];
-  }
-  return change->old_value ? &*change->old_value : nullptr;
-}
-
-bool History::discard_batch(std::size_t changes) {
-  for (; changes > 0 && !changes_.empty(); --changes) {
-    free_oldest_change();
-  }
-  return changes_.empty();
+  const KeyChange& change = changes_[first_change_since(key, revision.next(), last)];
+  ensure(change.key == key, "the links of a key lead to its own changes");
+  return change.old_value ? &*change.old_value : nullptr;
 }
 
 bool History::load(KeyChange change, const Stamp& stamp) {

@@ -28,9 +28,13 @@ struct KeyChange {
   Revision next_revision;      // The key's next change in a later revision, or 0 if there is none.
   std::optional<VersionedValue> old_value;  // The replaced value; nullopt if the key did not exist.
   bool deleted = false;                     // True for a delete, false for a put.
+  std::uint8_t skip_level = 0;  // `skip_link` leads 2^skip_level - 1 revisions of the key back.
   // The position, within the command, of the operation that made the change. All changes of one
   // range delete have the same position.
   std::uint32_t order = 0;
+  // Only History uses these links to earlier changes of the key, which differ between members.
+  std::uint32_t previous_link = 0;
+  std::uint32_t skip_link = 0;
   bool operator==(const KeyChange&) const = default;
 };
 
@@ -41,6 +45,8 @@ struct KeyChange {
 // The history is an undo log. Each change stores the value that it replaced, so an overwritten
 // value is moved here, and current values stay in the KeyMap. The value of a key at revision R is
 // the old_value of its first change after R, or its current value if there is no such change.
+// One skip link per change finds that change in time logarithmic in the key's versions (Myers, An
+// applicative random-access stack, 1983).
 //
 // Compaction drops the oldest changes in two steps. compact() moves the replicated boundary.
 // discard_compacted() frees the memory later, at a time that each member chooses, so that a watch
@@ -156,12 +162,9 @@ class History {
                              const VersionedValue* current,
                              Revision revision) const;
 
-  // Returns the indexes in changes() of the changes to `key` at or after `from`, oldest first,
-  // without scanning other keys. Returns nullopt if there are more than about 1,000. `current` is
-  // the key's entry in the KeyMap, or null. Requires: `from` >= retained() and `from` > 0.
-  std::optional<std::vector<std::size_t>> changes_of(std::string_view key,
-                                                     const VersionedValue* current,
-                                                     Revision from) const;
+  // Returns the index of the first change of `key` at or after `from`. Requires: the key changed at
+  // `later`, and retained() <= `from` <= `later`.
+  std::size_t first_change_since(std::string_view key, Revision from, Revision later) const;
 
   // Returns the keys that are currently deleted, each with the revision of its deletion. A
   // tombstone is removed when the key is put again or the deletion is compacted and freed.
@@ -172,11 +175,6 @@ class History {
   bool operator==(const History& other) const;
 
   // ---- Snapshots ----
-
-  // Frees up to `changes` changes, so that a large obsolete history can be destroyed in steps
-  // without stalling the replica. Returns true if none remain. Afterward the history must not be
-  // read or added to.
-  bool discard_batch(std::size_t changes);
 
   // Appends a change of a snapshot that is being loaded. Returns false if a
   // revision or the key's previous change is missing; the history is then unusable.
@@ -191,6 +189,13 @@ class History {
   bool insert(KeyChange change, const Stamp& stamp);
   // Returns the index of the first change of `key` at `revision`. Requires: that change exists.
   std::size_t find_change(std::string_view key, Revision revision) const;
+  // Sets the links of a new change. `previous` is the index of the key's first change in its
+  // previous revision.
+  void link(KeyChange& change, std::size_t previous) const;
+
+  // A link counts changes as revision_starts_ does. That of a freed change leads beyond size().
+  std::size_t follow(std::uint32_t target) const { return target - freed_changes_; }
+
   void free_oldest_change();
   std::uint64_t digest_before(Revision revision) const;
 

@@ -75,7 +75,9 @@ void append(std::vector<T>& to, std::vector<T>& from) {
 std::size_t KeyMap::Leaf::find(std::string_view key,
                                std::uint16_t fingerprint,
                                bool& is_damaged) const {
-  for (auto pos = fingerprints.begin();; ++pos) {
+  constexpr int collisions_max = 3;
+  auto pos = fingerprints.begin();
+  for (int collisions = 0; collisions < collisions_max; ++collisions, ++pos) {
     pos = std::find(pos, fingerprints.end(), fingerprint);
     const auto index = static_cast<std::size_t>(pos - fingerprints.begin());
     if (pos == fingerprints.end() || items[index].key == key) {
@@ -86,6 +88,10 @@ std::size_t KeyMap::Leaf::find(std::string_view key,
       return index;
     }
   }
+  // A client can fill a leaf with keys of one fingerprint.
+  const auto item = std::ranges::lower_bound(items, key, {}, key_of_item);
+  const bool is_found = item != items.end() && item->key == key;
+  return is_found ? static_cast<std::size_t>(item - items.begin()) : items.size();
 }
 
 VersionedValue& KeyMap::Leaf::insert(std::string_view key, std::uint16_t fingerprint) {

@@ -112,10 +112,10 @@ class KeyMap {
   std::size_t longest_key_bytes() const { return longest_key_bytes_; }
 
   // Returns true if `key`, beside which a search has ended, does not match its hash. A key of more
-  // than 16 KiB is left to the scrubber and to the reads that return it, because one request can
+  // than 256 bytes is left to the scrubber and to the reads that return it, because one request can
   // make thousands of searches that end beside it.
   static bool is_damaged_neighbor(const SharedBytes& key) {
-    return key.size() <= 16 << 10 && !key.is_intact();
+    return key.size() <= 256 && !key.is_intact();
   }
 
   // Returns true once a search has depended on a key that does not match its hash.

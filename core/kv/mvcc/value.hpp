@@ -158,7 +158,8 @@ class Value {
   ValueCell* cell_ = nullptr;
 };
 
-// Values that another thread loads for an event loop, which must not touch them meanwhile.
+// Values that another thread loads for an event loop, which must not touch them meanwhile. The
+// event loop cancels a load that has not started by dropping its references to it.
 struct ValueLoad {
   std::vector<Value> values;
   bool is_urgent = false;      // Log entries wait for it, so it must not queue behind other loads.

@@ -153,6 +153,13 @@ class Quota {
   // Returns the number of compactions that the quota has forced. Not replicated.
   std::uint64_t forced_compactions() const { return forced_compactions_; }
 
+  // Returns a copy that has only status().
+  Quota without_records() const {
+    Quota copy;
+    copy.status_ = status_;
+    return copy;
+  }
+
   // ---- Accounting ----
 
   // Adds or removes a current key. The arguments are those of key_cost().

@@ -43,6 +43,7 @@ std::optional<AppliedState::Result> AppliedState::apply(const Entry& entry,
                                                         const HashKey& hash_key,
                                                         kv::WorkBudget& budget,
                                                         bool wants_response) {
+  ensure(is_loaded(), "no entry is applied to a released store");
   ensure(entry.index == index_.next(), "entries are applied in log order, each one once");
   if (!is_applying()) {
     if (std::optional<Result> result = start(entry, hash_key, wants_response)) {
@@ -173,20 +174,27 @@ kv::Response AppliedState::replay(const kv::Txn& txn,
                          std::move(replayed->deferred_reads)};
 }
 
-kv::StateMachine AppliedState::restore(Index index,
-                                       kv::StateMachine store,
-                                       kv::Sessions sessions,
-                                       Instant now) {
-  ensure(index >= index_, "a snapshot never takes the applied state backward");
-  index_ = index;
+kv::StateMachine AppliedState::release() {
+  ensure(is_loaded(), "a store is released once");
+  released_hash_ = state_hash();
   txn_.reset();
-  sessions_ = std::move(sessions);
+  return store_.release_contents();
+}
+
+void AppliedState::restore(kv::Snapshot snapshot, Instant now) {
+  const kv::SnapshotMetadata& metadata = snapshot.metadata;
+  ensure(!is_loaded(), "a member never holds two stores");
+  ensure(metadata.position.index >= index_, "a snapshot never takes the applied state backward");
+  index_ = metadata.position.index;
+  store_ = std::move(snapshot.state_machine);
+  store_.restore_metadata(metadata.configuration, metadata.alarms);
+  sessions_ = std::move(snapshot.sessions);
   sync_session_clock(now);
-  store.make_cell = store_.make_cell;
-  return std::exchange(store_, std::move(store));
+  released_hash_.reset();
 }
 
 kv::SnapshotDelta AppliedState::drain_unsaved(kv::SnapshotMetadata metadata) {
+  ensure(is_loaded(), "a released store is not saved");
   ensure(!is_applying(), "a snapshot is saved between two entries");
   return {.metadata = std::move(metadata),
           .versions = store_.drain_unsaved(),

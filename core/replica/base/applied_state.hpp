@@ -48,9 +48,16 @@ class AppliedState {
   // or sent as a snapshot.
   bool is_applying() const { return txn_ != nullptr; }
 
-  // Replaces the state with a snapshot at `index`. Abandons a partly applied entry. Returns the old
-  // store, which the caller should free incrementally.
-  kv::StateMachine restore(Index index, kv::StateMachine store, kv::Sessions sessions, Instant now);
+  // Gives up the store to make room for a snapshot, and abandons a partly applied entry. index()
+  // and
+  // state_hash() stay as they are. Requires: is_loaded().
+  kv::StateMachine release();
+
+  // Returns false from release() until restore(). Nothing may then be applied, read or saved.
+  bool is_loaded() const { return !released_hash_; }
+
+  // Replaces the released state with `snapshot`.
+  void restore(kv::Snapshot snapshot, Instant now);
 
   // Returns the changes since the previous call, as the disk write that brings the snapshot on disk
   // up to date. `metadata` must describe the current state.
@@ -68,6 +75,9 @@ class AppliedState {
 
   // Returns the hash of the store and the sessions, in constant time.
   Digest state_hash() const {
+    if (released_hash_) {
+      return *released_hash_;
+    }
     return is_applying() ? txn_->old_state_hash : kv::compute_state_hash(store_, sessions_);
   }
 
@@ -118,6 +128,7 @@ class AppliedState {
   kv::SessionClock session_clock_;
   Index index_;
   std::unique_ptr<RunningTxn> txn_;
+  std::optional<Digest> released_hash_;
 };
 
 }  // namespace graftd::replica

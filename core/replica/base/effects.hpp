@@ -8,6 +8,7 @@
 #include "core/stage_times.hpp"
 #include "core/types.hpp"
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -34,6 +35,9 @@ struct ClientRequest {
   // it may use. Both are checked again when the request takes effect. nullopt skips that check.
   std::optional<kv::AuthGuard> guard{};
   SharedAuthor author{};  // Recorded in the history if the request makes a revision.
+  // Optional. Returns true if the client still waits at the given time. Once a read is executed in
+  // slices, this function takes the place of `deadline`.
+  std::function<bool(Instant)> is_awaited{};
 };
 
 // The input that reports that the Effects::snapshot_write in flight is durable.
@@ -139,6 +143,7 @@ struct ClientResponse {
   RevisionPin pin{};
   StageTimes stages{};       // The time between the steps that accepted and answered the request.
   bool loads_values = true;  // The Loop loads the values in `body` before it delivers the response.
+  std::function<bool(Instant)> is_awaited{};  // See ClientRequest. Ends the wait for those values.
   bool is_write = false;
 };
 

@@ -107,4 +107,9 @@ kv::Error leader_lost_error() {
           "continue the watch on another member"};
 }
 
+kv::Error loading_snapshot_error() {
+  return {kv::ErrorCode::unavailable,
+          "this member is loading a snapshot from the leader; try again, or use another member"};
+}
+
 }  // namespace graftd::replica

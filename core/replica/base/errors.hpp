@@ -30,4 +30,7 @@ kv::Error leader_lost_error();
 // Returns the error for a request that a member does not serve because of `state`.
 kv::Error unavailable_error(ServiceState state);
 
+// Returns the error for a request that needs the store while a received snapshot is being loaded.
+kv::Error loading_snapshot_error();
+
 }  // namespace graftd::replica

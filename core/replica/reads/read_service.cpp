@@ -13,8 +13,8 @@ namespace graftd::replica {
 
 void ReadService::serve(StepContext& ctx, PendingId pending_id) {
   const PendingRequest& pending = pending_.at(pending_id);
-  if (state_.store().is_revision_open() &&
-      std::holds_alternative<kv::LeasesRequest>(pending.request)) {
+  const bool reads_leases = std::holds_alternative<kv::LeasesRequest>(pending.request);
+  if (!state_.is_loaded() || (reads_leases && state_.store().is_revision_open())) {
     pending_.set_phase(pending_id, phase::AwaitingRevision{});
   } else if (std::optional<kv::Error> error = check_guard(pending)) {
     responder_.respond(ctx, pending_id, *std::move(error));
@@ -82,7 +82,8 @@ void ReadService::serve_confirmed(StepContext& ctx) {
       }
     }
   }
-  if (!state_.store().is_revision_open() && pending_.any_in_phase<phase::AwaitingRevision>()) {
+  if (state_.is_loaded() && !state_.store().is_revision_open() &&
+      pending_.any_in_phase<phase::AwaitingRevision>()) {
     for (const PendingId pending_id : pending_.in_phase<phase::AwaitingRevision>()) {
       serve(ctx, pending_id);
     }

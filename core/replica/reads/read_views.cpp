@@ -96,16 +96,25 @@ void ReadViews::on_loaded(StepContext& ctx, const ValuesLoaded& loaded, const kv
   enqueue(ctx, std::move(waiting.mapped()));
 }
 
+void ReadViews::drop_ended_loads() {
+  std::erase_if(loading_views_,
+                [this](const auto& load) { return !pending_.contains(load.second.pending_id); });
+}
+
 void ReadViews::run_next_slice(StepContext& ctx) {
   while (!views_.empty() && !pending_.contains(views_.front().pending_id)) {
     views_.pop_front();  // The request has timed out.
   }
-  if (views_.empty()) {
+  if (views_.empty() || !state_.is_loaded()) {
     return;
   }
   next_slice_at_ = ctx.now.mono + options_.read_slice_pause;
   View view = std::move(views_.front());
   views_.pop_front();
+  const PendingRequest& request = pending_.at(view.pending_id);
+  if (request.is_awaited && !request.is_awaited(ctx.now.mono)) {
+    return responder_.respond_timed_out(ctx, view.pending_id, /*has_leader=*/true);
+  }
   run_slice(ctx, std::move(view));
 }
 

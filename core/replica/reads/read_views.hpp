@@ -42,8 +42,11 @@ class ReadViews {
 
   // Returns the time at which run_next_slice() should be called, or nullopt if no read is waiting.
   std::optional<Instant> next_deadline() const {
-    return views_.empty() ? std::nullopt : std::optional(next_slice_at_);
+    return views_.empty() || !state_.is_loaded() ? std::nullopt : std::optional(next_slice_at_);
   }
+
+  // Drops the loads of reads that are no longer pending.
+  void drop_ended_loads();
 
  private:
   struct View {

@@ -24,6 +24,9 @@ DamageFound memory_damage(const std::string& part) {
 
 // The log is read backward, so that new entries cannot prolong a pass.
 bool DamageHandler::scrub(std::uint64_t bytes) {
+  if (!state_.is_loaded()) {
+    return false;
+  }
   const raft::Log& log = raft_.log();
   if (!scrubbed_down_to_ && !state_.store().scrub(bytes)) {
     return false;
@@ -121,7 +124,9 @@ void DamageHandler::advance(StepContext& ctx) {
   take_digest(ctx);
   integrity_.advance(ctx, state_.store().has_corrupt_alarm());
   take_digest(ctx);  // The leader may just have started a comparison.
-  ctx.out.must_reload = integrity_.condition() == Condition::reloading;
+  if (integrity_.condition() == Condition::reloading) {
+    ctx.out.must_reload = true;
+  }
 }
 
 Instant DamageHandler::deadline() const {
@@ -169,7 +174,7 @@ void DamageHandler::on_entry_blocked(StepContext& ctx) {
 }
 
 void DamageHandler::take_digest(StepContext& ctx) {
-  if (!state_.is_applying() && integrity_.awaits_digest(state_.index())) {
+  if (state_.is_loaded() && !state_.is_applying() && integrity_.awaits_digest(state_.index())) {
     integrity_.on_digest(ctx, state_.index(), state_.digest());
   }
 }

@@ -59,8 +59,8 @@ class DamageHandler {
 
   // Returns false while there is damage that forbids it, or the next entry waits for values.
   bool may_apply() const {
-    return apply_load_ == nullptr && integrity_.may_apply() && !unreported_damage_ &&
-           state_.store().memory_damage().empty();
+    return state_.is_loaded() && apply_load_ == nullptr && integrity_.may_apply() &&
+           !unreported_damage_ && state_.store().memory_damage().empty();
   }
 
   // Checks the next entry in memory, and returns true if it may be applied.

@@ -36,8 +36,11 @@ void StateRewriter::write_next_chunk(StepContext& ctx) {
   } else if (rewrite_->reader.is_lost(store)) {
     return cancel();
   }
-  kv::SnapshotChunk chunk{
-      .first = is_first, .records = {}, .kvs = {}, .metadata = {}, .is_rewrite = true};
+  kv::SnapshotChunk chunk{.first = is_first,
+                          .records = {},
+                          .kvs = {},
+                          .metadata = {},
+                          .source = kv::SnapshotChunk::Source::rewrite};
   if (is_first) {
     chunk.state_bytes = estimate_stored_bytes(store);
   }

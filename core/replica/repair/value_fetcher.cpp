@@ -49,6 +49,9 @@ bool supports_value_repair(const raft::Raft& raft, const NodeId& peer) {
 }
 
 void ValueFetcher::advance(StepContext& ctx) {
+  if (!state_.is_loaded()) {
+    return;
+  }
   if (ctx.now.mono >= next_search_) {
     search(ctx);
   }
@@ -66,6 +69,9 @@ void ValueFetcher::advance(StepContext& ctx) {
 }
 
 Instant ValueFetcher::deadline() const {
+  if (!state_.is_loaded()) {
+    return Instant::max();
+  }
   return std::min(next_search_, batch_ ? batch_->deadline : Instant::max());
 }
 

@@ -6,7 +6,8 @@ namespace graftd::replica {
 
 void ValueSupplier::on_request(StepContext& ctx, const NodeId& peer, const WantedValues& wanted) {
   constexpr int requests_per_peer_max = 4;
-  if (!raft_.configuration().contains(peer) || !state_.store().memory_damage().empty() ||
+  if (!raft_.configuration().contains(peer) || !state_.is_loaded() ||
+      !state_.store().memory_damage().empty() ||
       std::ranges::count(requests_, peer, &Request::peer) >= requests_per_peer_max) {
     return;
   }

@@ -189,6 +189,13 @@ PendingId PendingRequests::find_local_txn(PendingId from) const {
   return last_id_ + 1;
 }
 
+void PendingRequests::set_deadline(PendingId pending_id, Instant deadline) {
+  PendingRequest& request = requests_.at(pending_id);
+  by_deadline_.erase({request.deadline, pending_id});
+  request.deadline = deadline;
+  by_deadline_.emplace(deadline, pending_id);
+}
+
 std::vector<PendingId> PendingRequests::expired(Instant now) const {
   std::vector<PendingId> pending_ids;
   for (const auto& [deadline, pending_id] : by_deadline_) {

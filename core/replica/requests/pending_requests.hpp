@@ -7,6 +7,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <memory_resource>
@@ -77,7 +78,8 @@ struct Applying {
 };
 
 // The phase of a read of leases that waits for a partly applied transaction to complete. Unlike the
-// keys, the leases have no history from which their previous state could be read.
+// keys, the leases have no history from which their previous state could be read. All reads wait in
+// this phase while a received snapshot is being loaded.
 struct AwaitingRevision {};
 
 // The phase of a local client's transaction that was applied, and whose deferred reads the
@@ -126,6 +128,7 @@ struct PendingRequest {
   Phase phase{};
   std::optional<kv::AuthGuard> guard{};  // Checked again when the request takes effect.
   SharedAuthor author{};
+  std::function<bool(Instant)> is_awaited{};  // See ClientRequest.
   bool maybe_applied = false;      // An earlier attempt by this member may have taken effect.
   bool has_intact_inputs = false;  // The stored values that the write needs have been read.
   std::uint64_t bytes = 0;         // The approximate size in bytes; set by PendingRequests::add().
@@ -174,6 +177,8 @@ class PendingRequests {
 
   // Moves a request to another phase and updates the lookup indexes.
   void set_phase(PendingId pending_id, Phase phase);
+
+  void set_deadline(PendingId pending_id, Instant deadline);
 
   // Counts the further time of a request toward `stage`, until its phase changes.
   void set_stage(PendingId pending_id, Stage stage) { enter(requests_.at(pending_id), stage); }

@@ -104,7 +104,7 @@ void Responder::complete(StepContext& ctx, PendingId pending_id, kv::Response&& 
       txn != nullptr && !txn->deferred_reads.empty() && !pending_.at(pending_id).origin) {
     return defer(pending_id, std::move(*txn));
   }
-  const PendingRequest request = pending_.remove(pending_id);
+  PendingRequest request = pending_.remove(pending_id);
   const std::uint64_t bytes = is_paged(request.request) ? 0 : kv::approximate_read_bytes(response);
   if (is_batch_full() && bytes > small_response_bytes_max &&
       std::holds_alternative<kv::TxnResponse>(response) && is_write(request.request)) {
@@ -142,6 +142,7 @@ void Responder::complete(StepContext& ctx, PendingId pending_id, kv::Response&& 
   respond_to_client(ctx, request.id, std::move(response));
   ctx.out.responses.back().stages = request.stages;
   ctx.out.responses.back().loads_values = traits.loads_values;
+  ctx.out.responses.back().is_awaited = std::move(request.is_awaited);
   ctx.out.responses.back().is_write = traits.access == Access::writes;
   if (pinned != Revision{}) {
     ctx.out.responses.back().pin = pins_.pin(pinned);

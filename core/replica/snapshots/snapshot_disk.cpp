@@ -15,13 +15,17 @@ void SnapshotDisk::write(StepContext& ctx, kv::SnapshotWrite data, Done done) {
   start(std::move(done));
   if (const auto* chunk = std::get_if<kv::SnapshotChunk>(&data)) {
     has_chunks_ = true;
-    is_completing_ = chunk->metadata.has_value();
+    is_completing_ = chunk->metadata && chunk->source != kv::SnapshotChunk::Source::leader;
+  } else if (std::holds_alternative<kv::SharedSnapshotLoad>(data)) {
+    is_completing_ = true;
   }
   ctx.out.snapshot_write = std::move(data);
 }
 
-void SnapshotDisk::write_backup(StepContext& ctx, std::shared_ptr<const kv::Snapshot> backup) {
-  start([](StepContext&, const SnapshotWritten&) {});
+void SnapshotDisk::write_backup(StepContext& ctx,
+                                std::shared_ptr<const kv::Snapshot> backup,
+                                Done done) {
+  start(std::move(done));
   ctx.out.backup = std::move(backup);
 }
 

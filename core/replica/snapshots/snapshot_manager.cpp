@@ -11,7 +11,7 @@
 namespace graftd::replica {
 
 bool can_take_snapshot(const raft::Raft& raft, const AppliedState& state) {
-  return !state.is_applying() && raft.knows_configuration_at(state.index());
+  return state.is_loaded() && !state.is_applying() && raft.knows_configuration_at(state.index());
 }
 
 kv::SnapshotMetadata make_snapshot_metadata(const raft::Raft& raft, const AppliedState& state) {

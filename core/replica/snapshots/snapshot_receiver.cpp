@@ -9,19 +9,32 @@ namespace graftd::replica {
 
 namespace {
 
-// The number of keys of a replaced store that one step frees.
-constexpr std::uint64_t keys_freed_per_step = 500;
-
 template <class Item>
 void append_moved(std::vector<Item>& to, std::vector<Item>& from) {
   std::ranges::move(from, std::back_inserter(to));
+}
+
+// Returns about what loading `chunk` adds to the store's kv::Cost::memory.
+std::uint64_t estimate_memory(const ChunkPayload& chunk) {
+  kv::Cost cost = kv::Quota::lease_cost(chunk.records.size());
+  for (const auto& [key, versioned] : chunk.kvs) {
+    cost = cost + kv::Quota::key_cost(key.size(), versioned.value.size(), versioned.metadata.lease);
+  }
+  for (const kv::KeyVersion& change : chunk.changes) {
+    const kv::KeyMetadata& metadata = change.versioned.metadata;
+    cost = cost + kv::Quota::change_cost(change.key.size(), change.versioned.value.size(), false);
+    if (metadata.version == 1) {
+      cost = cost + kv::Quota::key_cost(change.key.size(), 0, metadata.lease);
+    }
+  }
+  return cost.memory;
 }
 
 }  // namespace
 
 void SnapshotReceiver::advance(StepContext& ctx) {
   // A transfer ends with its leader's term, unless the last chunk has been received (`metadata` is
-  // set) and only its disk write remains.
+  // set) and only its installation remains.
   if (incoming_ && incoming_->term < raft_.term() && !incoming_->metadata) {
     abandon(ctx, "the leader changed");
   }
@@ -33,12 +46,6 @@ void SnapshotReceiver::advance(StepContext& ctx) {
     abandon(ctx, "the leader stopped sending it");
   }
   write_queued_chunks(ctx);
-  if (superseded_) {
-    adopt_superseded(ctx);
-  }
-  if (!replaced_stores_.empty() && replaced_stores_.back().discard_batch(keys_freed_per_step)) {
-    replaced_stores_.pop_back();
-  }
 }
 
 void SnapshotReceiver::on_snapshot_request(StepContext& ctx,
@@ -55,7 +62,7 @@ void SnapshotReceiver::on_snapshot_request(StepContext& ctx,
     raft_.reject_message(ctx, message, "snapshot conflicts with a committed log entry");
     return;
   }
-  if (superseded_ || (incoming_ && incoming_->metadata)) {
+  if (incoming_ && incoming_->metadata) {
     // The last chunk has been received (`metadata` is set), and its write must not be interrupted,
     // or two snapshots would be mixed on disk.
     return;
@@ -96,7 +103,7 @@ void SnapshotReceiver::on_snapshot_request(StepContext& ctx,
         ctx,
         message.from,
         {.transfer_id = request.transfer_id, .next_chunk = incoming_->durable_chunks});
-  } else if (request.chunk >= incoming_->loaded_chunks &&
+  } else if (request.chunk >= incoming_->accepted_chunks &&
              request.chunk < incoming_->durable_chunks + options_.snapshot_window_chunks) {
     incoming_->early.try_emplace(request.chunk, std::move(chunk));
     accept_chunks_in_order(ctx);
@@ -121,40 +128,16 @@ void SnapshotReceiver::reject(StepContext& ctx, const std::string& error) {
 
 // The chunks after a gap share one write and one reply, so that the leader does not resend them.
 void SnapshotReceiver::accept_chunks_in_order(StepContext& ctx) {
-  while (incoming_ && !incoming_->metadata && incoming_->early.contains(incoming_->loaded_chunks)) {
-    accept_chunk(ctx, std::move(incoming_->early.extract(incoming_->loaded_chunks).mapped()));
+  while (incoming_ && !incoming_->metadata &&
+         incoming_->early.contains(incoming_->accepted_chunks)) {
+    accept_chunk(ctx, std::move(incoming_->early.extract(incoming_->accepted_chunks).mapped()));
   }
   write_queued_chunks(ctx);
 }
 
-bool SnapshotReceiver::load_chunk(const ChunkPayload& chunk) {
-  IncomingSnapshot& snapshot = *incoming_;
-  bool valid = true;
-  for (const kv::StateRecord& record : chunk.records) {
-    valid = kv::load_record(
-                {snapshot.sessions, snapshot.leases, snapshot.store}, record.name, record.bytes) &&
-            valid;
-  }
-  for (const kv::KeyValue& kv : chunk.kvs) {
-    snapshot.store.load(kv.key, kv.versioned);
-  }
-  for (const kv::KeyVersion& change : chunk.changes) {
-    valid = valid && snapshot.store.load_change(change);
-  }
-  if (!valid || !chunk.metadata) {
-    return valid;
-  }
-  return snapshot.store.finish_loading(chunk.metadata->revisions, std::move(snapshot.leases)) &&
-         kv::compute_state_hash(snapshot.store, snapshot.sessions) == chunk.metadata->state_hash &&
-         (chunk.history_digest == Digest{} ||
-          chunk.history_digest == snapshot.store.history().digest());
-}
-
 void SnapshotReceiver::accept_chunk(StepContext& ctx, ChunkPayload&& chunk) {
-  for (kv::Value* value : values_of(chunk)) {
-    value->make_evictable(state_.store().make_cell);
-  }
-  if (incoming_->store.quota().loaded_memory_bytes() > options_.store_memory_max) {
+  incoming_->memory_bytes += estimate_memory(chunk);
+  if (incoming_->memory_bytes > options_.store_memory_max) {
     return reject(ctx,
                   "the keys do not fit in this member's memory; raise its memory limit to that of "
                   "the leader");
@@ -163,18 +146,14 @@ void SnapshotReceiver::accept_chunk(StepContext& ctx, ChunkPayload&& chunk) {
       chunk.metadata->position.index < (needs_repair() ? state_.index() : state_.index().next())) {
     return reject(ctx, "the log has caught up with the snapshot");
   }
-  if (!load_chunk(chunk)) {
-    reject(ctx,
-           "the snapshot failed verification; if this repeats, restart the leader, whose memory "
-           "may be damaged");
-    return;
-  }
   incoming_->metadata = chunk.metadata;  // nullopt except in the last chunk.
+  incoming_->history_digest = chunk.history_digest;
   if (!incoming_->queued) {
-    incoming_->queued.emplace().first = incoming_->loaded_chunks == 0;
+    incoming_->queued.emplace().first = incoming_->accepted_chunks == 0;
+    incoming_->queued->source = kv::SnapshotChunk::Source::leader;
     incoming_->queued->state_bytes = chunk.state_bytes;
   }
-  ++incoming_->loaded_chunks;
+  ++incoming_->accepted_chunks;
   // A base key never follows a change to the same key, so all base keys can be written first.
   kv::SnapshotChunk& queued = *incoming_->queued;
   append_moved(queued.records, chunk.records);
@@ -183,25 +162,11 @@ void SnapshotReceiver::accept_chunk(StepContext& ctx, ChunkPayload&& chunk) {
   queued.metadata = std::move(chunk.metadata);
 }
 
-// The copy shares the bytes of all keys and values, and is freed before the snapshot needs the
-// memory.
-void SnapshotReceiver::back_up(StepContext& ctx) {
-  has_backed_up_ = true;
-  disk_.write_backup(ctx,
-                     std::make_shared<kv::Snapshot>(kv::Snapshot{
-                         {.configuration = raft_.configuration()}, state_.store(), {}}));
-}
-
 void SnapshotReceiver::write_queued_chunks(StepContext& ctx) {
   if (disk_.is_busy() || !incoming_ || !incoming_->queued) {
     return;
   }
-  const bool may_differ = integrity_.has(integrity::Fault::outvoted) || integrity_.is_disputed();
-  if (may_differ && !has_backed_up_ && !integrity_.has(integrity::Fault::unreadable)) {
-    return back_up(ctx);
-  }
-  ensure(!superseded_, "no chunk overwrites a snapshot that is yet to be adopted");
-  const auto done = [this, id = incoming_->id, chunks = incoming_->loaded_chunks](
+  const auto done = [this, id = incoming_->id, chunks = incoming_->accepted_chunks](
                         StepContext& later, const SnapshotWritten& written) {
     if (incoming_ && incoming_->id == id) {  // Otherwise the transfer was abandoned.
       on_chunks_written(later, chunks, written);
@@ -222,8 +187,8 @@ void SnapshotReceiver::on_chunks_written(StepContext& ctx,
                   "delete keys and compact the history");
   }
   incoming_->durable_chunks = chunks;
-  if (incoming_->metadata && chunks == incoming_->loaded_chunks) {  // That was the last one.
-    install(ctx, *std::exchange(incoming_, std::nullopt));
+  if (incoming_->metadata && chunks == incoming_->accepted_chunks) {  // That was the last one.
+    release_store(ctx);
   } else {
     raft_.send_snapshot_reply(
         ctx,
@@ -233,57 +198,73 @@ void SnapshotReceiver::on_chunks_written(StepContext& ctx,
 }
 
 std::optional<Index> SnapshotReceiver::replacement_index() const {
-  const std::optional<IncomingSnapshot>& snapshot = superseded_ ? superseded_ : incoming_;
-  return snapshot && snapshot->metadata ? std::optional(snapshot->metadata->position.index)
-                                        : std::nullopt;
-}
-
-void SnapshotReceiver::install(StepContext& ctx, IncomingSnapshot snapshot) {
-  const kv::SnapshotMetadata& metadata = *snapshot.metadata;
-  recorder_.record(ctx, snapshot_log_line("info", "received snapshot", snapshot.from));
-  // The log may have caught up during the write. This call can advance the commit index.
-  if (raft_.try_skip_snapshot(ctx, metadata.position)) {
-    superseded_ = std::move(snapshot);
-    return adopt_superseded(ctx);
+  if (!incoming_ || !incoming_->metadata) {
+    return std::nullopt;
   }
-  raft_.on_snapshot_installed(ctx, to_raft_metadata(metadata), metadata.state_hash, snapshot.from);
-  replace_state(ctx, snapshot);
-  raft_.send_snapshot_reply(
-      ctx, snapshot.from, {.transfer_id = snapshot.transfer_id, .match = metadata.position.index});
+  return incoming_->metadata->position.index;
 }
 
-void SnapshotReceiver::replace_state(StepContext& ctx, IncomingSnapshot& snapshot) {
-  const kv::SnapshotMetadata& metadata = *snapshot.metadata;
-  snapshot.store.restore_metadata(metadata.configuration, metadata.alarms);
-  replaced_stores_.push_back(state_.restore(metadata.position.index,
-                                            std::move(snapshot.store),
-                                            std::move(snapshot.sessions),
-                                            ctx.now.mono));
-  has_backed_up_ = false;
+void SnapshotReceiver::release_store(StepContext& ctx) {
+  recorder_.record(ctx, snapshot_log_line("info", "loading snapshot", incoming_->from));
+  const bool may_differ = integrity_.has(integrity::Fault::outvoted) || integrity_.is_disputed();
+  if (!may_differ || integrity_.has(integrity::Fault::unreadable)) {
+    return load(ctx, state_.release());
+  }
+  const auto backup = std::make_shared<kv::Snapshot>(
+      kv::Snapshot{{.configuration = raft_.configuration()}, state_.release(), {}});
+  disk_.write_backup(ctx, backup, [this, backup](StepContext& later, const SnapshotWritten&) {
+    load(later, std::move(backup->state_machine));
+  });
+}
+
+void SnapshotReceiver::load(StepContext& ctx, kv::StateMachine old_store) {
+  const auto job = std::make_shared<kv::SnapshotLoad>(
+      kv::SnapshotLoad{*incoming_->metadata, incoming_->history_digest, std::move(old_store)});
+  disk_.write(ctx, job, [this, job](StepContext& later, const SnapshotWritten&) {
+    if (job->result) {
+      install(later, *std::move(job->result));
+    } else {
+      on_load_failed(later, job->error);
+    }
+  });
+}
+
+// incoming_ stays, so that no other transfer begins before the reload.
+void SnapshotReceiver::on_load_failed(StepContext& ctx, const std::string& error) {
+  recorder_.record(
+      ctx,
+      snapshot_log_line("warn",
+                        "receiving snapshot failed",
+                        incoming_->from,
+                        error + "; this member reloads its old data; if this repeats, check its "
+                                "disk, and restart the leader, whose memory may be damaged"));
+  raft_.send_snapshot_reply(
+      ctx, incoming_->from, {.transfer_id = incoming_->transfer_id, .next_chunk = 0});
+  ctx.out.must_reload = true;
+}
+
+void SnapshotReceiver::install(StepContext& ctx, kv::Snapshot snapshot) {
+  const IncomingSnapshot transfer = *std::exchange(incoming_, std::nullopt);
+  const kv::SnapshotMetadata& metadata = *transfer.metadata;
+  recorder_.record(ctx, snapshot_log_line("info", "received snapshot", transfer.from));
+  // The log has the entries after a repair, or if it has caught up meanwhile. It then stays, and
+  // only their application is skipped. This call can advance the commit index.
+  if (raft_.try_skip_snapshot(ctx, metadata.position)) {
+    raft_.on_snapshot_written(metadata.position);
+    recorder_.record(ctx,
+                     event::SnapshotInstall{.position = metadata.position,
+                                            .state_hash = metadata.state_hash,
+                                            .from = transfer.from,
+                                            .kept_suffix = true});
+  } else {
+    raft_.on_snapshot_installed(
+        ctx, to_raft_metadata(metadata), metadata.state_hash, transfer.from);
+  }
+  state_.restore(std::move(snapshot), ctx.now.mono);
   integrity_.on_state_replaced(ctx);
   on_replaced_(ctx);
-}
-
-// Until the log is applied up to the snapshot, those entries must not be compacted, and a save
-// would write an older state over the snapshot. The two states are then equal, but the values of
-// the applied one are in files that the snapshot has made obsolete. A member that applies
-// nothing skips those entries instead. Either way, the log, the term and the vote stay.
-void SnapshotReceiver::adopt_superseded(StepContext& ctx) {
-  const Position position = superseded_->metadata->position;
-  if (!integrity_.may_apply()) {
-    recorder_.record(ctx,
-                     event::SnapshotInstall{.position = position,
-                                            .state_hash = superseded_->metadata->state_hash,
-                                            .from = superseded_->from,
-                                            .kept_suffix = true});
-  } else if (state_.index() < position.index) {
-    return;
-  }
-  raft_.on_snapshot_written(position);
-  replace_state(ctx, *superseded_);
   raft_.send_snapshot_reply(
-      ctx, superseded_->from, {.transfer_id = superseded_->transfer_id, .match = position.index});
-  superseded_.reset();
+      ctx, transfer.from, {.transfer_id = transfer.transfer_id, .match = metadata.position.index});
 }
 
 }  // namespace graftd::replica

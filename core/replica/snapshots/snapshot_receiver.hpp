@@ -17,6 +17,10 @@ namespace graftd::replica {
 //
 // A chunk is acknowledged only when it is durable, because the leader does not send it again. The
 // chunks that arrive during a write share the next one.
+//
+// The member never holds two stores. The chunks go only to the disk. After the last one, the member
+// releases its store, and the disk loads the new one (kv::SnapshotLoad). Raft runs on meanwhile. If
+// the load fails, the member starts again from its old files.
 class SnapshotReceiver {
  public:
   // Runs after a snapshot has replaced the applied state, and before its acknowledgment.
@@ -38,7 +42,7 @@ class SnapshotReceiver {
         disk_(disk),
         on_replaced_(std::move(on_replaced)) {}
 
-  // Continues or ends the transfer, and frees a batch of a replaced store's keys. Call it after
+  // Continues or ends the transfer. Call it after
   // every input.
   void advance(StepContext& ctx);
 
@@ -57,29 +61,33 @@ class SnapshotReceiver {
   // or nullopt. No later entry may be applied meanwhile.
   std::optional<Index> replacement_index() const;
 
-  // Returns true while received chunks wait for the disk.
+  // Returns true while the leader's reply waits for the disk.
   bool is_writing_chunks() const {
-    return incoming_ && incoming_->loaded_chunks > incoming_->durable_chunks;
+    return incoming_ &&
+           (incoming_->metadata || incoming_->accepted_chunks > incoming_->durable_chunks);
   }
 
+  // Returns about the memory that the chunks so far will take once they are loaded; see
+  // kv::Cost::memory.
+  std::uint64_t memory_bytes() const { return incoming_ ? incoming_->memory_bytes : 0; }
+
  private:
-  // A snapshot that is being received. It is built in memory while its chunks are written to disk.
+  // A snapshot that is being received.
   struct IncomingSnapshot {
     std::uint64_t id = 0;  // Local, because a transfer may restart while a chunk is being written.
     NodeId from;
     Term term;
     std::uint64_t transfer_id = 0;
     Instant last_message_at{};
-    std::uint64_t loaded_chunks = 0;
+    std::uint64_t accepted_chunks = 0;
     std::uint64_t durable_chunks = 0;
-    kv::StateMachine store{};
-    kv::Sessions sessions{};
-    kv::Leases leases{};                            // Moved into `store` with the last chunk.
+    std::uint64_t memory_bytes = 0;
     std::map<std::uint64_t, ChunkPayload> early{};  // Chunks that wait for an earlier one.
-    // The loaded chunks that wait for another write to complete, merged into one.
+    // The accepted chunks that wait for another write to complete, merged into one.
     std::optional<kv::SnapshotChunk> queued{};
     // Only the last chunk carries the metadata, so a value also means "last chunk received".
     std::optional<kv::SnapshotMetadata> metadata{};
+    Digest history_digest{};
   };
 
   bool needs_repair() const { return integrity_.condition() == Condition::repairing; }
@@ -88,17 +96,15 @@ class SnapshotReceiver {
   void abandon(StepContext& ctx, const std::string& error);
   // Abandons incoming_, and asks its sender to start over.
   void reject(StepContext& ctx, const std::string& error);
-  // Adds a chunk to incoming_. Returns false if the chunk or the completed snapshot is corrupt.
-  bool load_chunk(const ChunkPayload& chunk);
   void accept_chunks_in_order(StepContext& ctx);
   void accept_chunk(StepContext& ctx, ChunkPayload&& chunk);
   void write_queued_chunks(StepContext& ctx);
-  void back_up(StepContext& ctx);
   // `chunks` is the number of chunks that are durable after the write.
   void on_chunks_written(StepContext& ctx, std::uint64_t chunks, const SnapshotWritten& written);
-  void install(StepContext& ctx, IncomingSnapshot snapshot);
-  void adopt_superseded(StepContext& ctx);
-  void replace_state(StepContext& ctx, IncomingSnapshot& snapshot);
+  void release_store(StepContext& ctx);
+  void load(StepContext& ctx, kv::StateMachine old_store);
+  void install(StepContext& ctx, kv::Snapshot snapshot);
+  void on_load_failed(StepContext& ctx, const std::string& error);
 
   const Options& options_;
   raft::Raft& raft_;
@@ -109,11 +115,7 @@ class SnapshotReceiver {
   OnReplaced on_replaced_;
 
   std::optional<IncomingSnapshot> incoming_;
-  // A received snapshot that is on disk, and waits until its entries are applied from the log.
-  std::optional<IncomingSnapshot> superseded_;
   std::uint64_t last_incoming_id_ = 0;
-  bool has_backed_up_ = false;                     // The present state needs no further backup.
-  std::vector<kv::StateMachine> replaced_stores_;  // Freed a few keys per step.
 };
 
 }  // namespace graftd::replica

@@ -324,6 +324,21 @@ std::optional<Index> SnapshotSender::log_needed_after(Instant now) {
   for (const NodeId& peer : catching_up_) {
     keep(raft_.progress_of(peer)->match());
   }
+  const Index base = raft_.log().base().index;
+  for (const auto& [peer, member] : raft_.configuration().members) {
+    const raft::Progress* progress = raft_.progress_of(peer);
+    if (progress == nullptr) {
+      continue;
+    }
+    // Without a reply in this term, the end of the follower's log is only a guess.
+    const bool is_known = progress->match() != Index{};
+    const Index end = is_known ? progress->match() : progress->next().prev();
+    const bool is_near =
+        end.value + 10 * options_.trailing_logs >= raft_.snapshot_position().index.value;
+    if (end >= base && is_near) {
+      keep(is_known ? end : base);
+    }
+  }
   return needed;
 }
 

@@ -64,9 +64,10 @@ class SnapshotSender {
   // chunk. The others travel on this server's own connection and may still arrive.
   void on_connected(const NodeId& peer);
 
-  // Returns the index after which the log must be kept, or nullopt if no follower needs it. Without
-  // those entries a follower would need another snapshot right away. Stops tracking followers that
-  // have caught up or have been silent for ten seconds.
+  // Returns the index after which the log must be kept, or nullopt if no follower needs it. It is
+  // kept for a follower that has just received a snapshot, until that has caught up or has been
+  // silent for ten seconds. It is also kept for any follower, present or not, that lags by at most
+  // ten times Options::trailing_logs.
   std::optional<Index> log_needed_after(Instant now);
 
   // Returns the oldest revision of the MVCC history that a snapshot transfer may yet read, or

@@ -103,10 +103,19 @@ kv::Response WatchHub::expire(PendingId pending_id, Instant now) {
 }
 
 std::vector<WatchHub::Result> WatchHub::on_leader_lost() {
+  return fail_those_with(&kv::WatchRequest::require_leader, leader_lost_error());
+}
+
+std::vector<WatchHub::Result> WatchHub::on_store_released() {
+  return fail_those_with(&kv::WatchRequest::ends_with_store, loading_snapshot_error());
+}
+
+std::vector<WatchHub::Result> WatchHub::fail_those_with(bool kv::WatchRequest::* flag,
+                                                        const kv::Error& error) {
   std::vector<Result> results;
   for (const auto& [pending_id, watch] : parked_) {
-    if (watch.request->require_leader) {
-      results.push_back({pending_id, leader_lost_error()});
+    if (watch.request->*flag) {
+      results.push_back({pending_id, error});
     }
   }
   for (const Result& result : results) {

@@ -58,6 +58,8 @@ class WatchHub {
   // each, in order of arrival. Call it when the member has had no leader for three election
   // timeouts.
   std::vector<Result> on_leader_lost();
+  // Likewise for `ends_with_store`. Call it while the member has no store.
+  std::vector<Result> on_store_released();
 
   // Returns the oldest revision that must stay in memory for watches, or json_safe_limit (higher
   // than any revision) if there is none. The revisions of each returned batch of events are kept
@@ -89,6 +91,7 @@ class WatchHub {
                                    Instant now,
                                    bool leader_lost);
   kv::Response deliver(const kv::WatchRequest& request, kv::WatchBatch batch, Instant now);
+  std::vector<Result> fail_those_with(bool kv::WatchRequest::* flag, const kv::Error& error);
   void unpark(PendingId pending_id);
 
   const kv::StateMachine& store_;

@@ -18,11 +18,47 @@ constexpr Duration credit_interval_max = std::chrono::seconds(10);
 constexpr std::uint64_t limited_rate_max = std::uint64_t{1} << 36;
 
 // The weight that a user may have unapplied. An open-ended operation weighs 1 if its transaction
-// looks cheap, which its estimate shows. Otherwise it is heavy, as is a long list of operations.
+// looks cheap, which its estimate shows. Otherwise it is heavy.
 constexpr std::size_t share_weight = 256;
 constexpr std::size_t heavy_weight = 16;
 constexpr std::uint64_t cheap_estimate_max = 64 << 10;
-constexpr std::size_t heavy_operations = 512;
+// Each of these amounts weighs 1. A smaller write weighs nothing, because applying it takes about
+// as long as receiving it.
+constexpr std::size_t keys_per_weight = 32;
+constexpr std::size_t read_bytes_per_weight = 64 << 10;
+constexpr std::size_t request_bytes_per_weight = 256 << 10;
+
+// What both branches of a transaction may read of the store, apart from keys in ranges.
+struct StoredInputs {
+  std::size_t known_weight = 0;
+  std::size_t value_comparisons = 0;  // Only those whose size the request does not bound.
+};
+
+void add_inputs(const kv::Txn& txn, const kv::StateMachine& store, StoredInputs& inputs) {
+  for (const kv::Comparison& comparison : txn.comparisons) {
+    if (comparison.target != kv::CompareTarget::value) {
+      continue;
+    }
+    // A test for equality reads only a value that is as long as its operand.
+    const bool tests_order =
+        comparison.relation == kv::Relation::less || comparison.relation == kv::Relation::greater;
+    if (tests_order || !kv::is_one_key(comparison.range)) {
+      ++inputs.value_comparisons;
+    } else if (comparison.value.size() >= kv::large_value_bytes_min) {
+      inputs.known_weight += 1 + comparison.value.size() / read_bytes_per_weight;
+    }
+  }
+  for (const std::vector<kv::Operation>* branch : {&txn.then_ops, &txn.else_ops}) {
+    for (const kv::Operation& operation : *branch) {
+      if (const auto* nested = std::get_if<kv::NestedTxn>(&operation)) {
+        add_inputs(nested->nested.front(), store, inputs);
+      } else if (const auto* revoke = std::get_if<kv::RevokeLeaseOp>(&operation)) {
+        const kv::Lease* lease = store.leases().find(revoke->id);
+        inputs.known_weight += lease != nullptr ? lease->keys.size() / keys_per_weight : 0;
+      }
+    }
+  }
+}
 
 }  // namespace
 
@@ -94,15 +130,24 @@ bool WriteThrottle::try_admit(Instant now, std::uint64_t bytes) {
 }
 
 std::size_t ApplyShares::weight_of(const kv::Request& request, const kv::StateMachine& store) {
+  std::size_t weight = kv::approximate_bytes(request) / request_bytes_per_weight;
+  if (const auto* put = std::get_if<kv::PutRequest>(&request)) {
+    weight += put->pairs.size() / keys_per_weight;
+  }
   const auto* txn = std::get_if<kv::TxnRequest>(&request);
   if (txn == nullptr) {
-    return 0;
+    return weight;
   }
+  StoredInputs inputs;
+  add_inputs(txn->txn, store, inputs);
+  weight += inputs.known_weight + kv::count_operations(txn->txn) / keys_per_weight;
   const std::size_t open_ended = kv::count_open_ended(txn->txn);
-  const bool is_heavy =
-      open_ended > 0 && kv::estimate_response_bytes(store, request) > cheap_estimate_max;
-  return open_ended * (is_heavy ? heavy_weight : 1) +
-         kv::count_operations(txn->txn) / heavy_operations * heavy_weight;
+  if (open_ended > 0 || inputs.value_comparisons > 0) {
+    const std::uint64_t estimate = kv::estimate_response_bytes(store, request);
+    weight += open_ended * (estimate > cheap_estimate_max ? heavy_weight : 1);
+    weight += inputs.value_comparisons * (1 + estimate / read_bytes_per_weight);
+  }
+  return weight;
 }
 
 bool ApplyShares::has_room(const std::string& user) const {

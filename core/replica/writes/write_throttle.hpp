@@ -83,7 +83,8 @@ class WriteThrottle {
 // look cheap count a little too, because earlier entries can change what they cost.
 class ApplyShares {
  public:
-  // Returns the part of its user's share that `request` takes, which is 0 for most requests.
+  // Returns the part of its user's share that `request` takes. It grows with the bytes that
+  // applying the request reads and hashes.
   static std::size_t weight_of(const kv::Request& request, const kv::StateMachine& store);
 
   // Returns true if `user` may append another entry, of any weight.

@@ -59,19 +59,43 @@ TEST_CASE_FIXTURE(FakeRoot, "the cgroup v1 limit includes ancestors that are not
   CHECK(read_cgroup_memory_limit(root) == 7000);
 }
 
-TEST_CASE("the default quota leaves room for a second store, the log and the clients") {
+TEST_CASE("the store, the log and the clients fit at every size of the store") {
   for (const std::uint64_t mebibytes : {200U, 330U, 1000U, 4000U, 64'000U}) {
     const Options options = options_for_memory(mebibytes << 20);
-    CHECK(options.quota_bytes * 3 + options.client_memory_bytes +
-              options.replica.follower_log_bytes_max() <=
-          mebibytes << 20);
+    for (std::uint64_t percent = 0; percent <= 125; percent += 25) {
+      const std::uint64_t store = options.quota_bytes * percent / 100;
+      const std::uint64_t clients =
+          guaranteed_client_memory(options) + spare_client_memory(options, store);
+      CHECK(store * 14 / 10 + clients * 8 / 7 + options.replica.follower_log_bytes_max() <=
+            mebibytes << 20);
+    }
   }
+}
+
+TEST_CASE("clients get what the store leaves free, up to -client-memory") {
+  Options options = options_for_memory(480 << 20);
+  CHECK(guaranteed_client_memory(options) == 60 << 20);
+  CHECK(spare_client_memory(options, 0) > 260 << 20);
+  CHECK(spare_client_memory(options, options.quota_bytes) == 0);
+  CHECK(name_client_memory_bound(options) == "the limit");
+  const std::uint64_t quota = options.quota_bytes;
+  options.client_memory_bytes = 100 << 20;
+  set_quota(options, kv::quota_bytes_max);
+  CHECK(options.quota_bytes == quota);
+  CHECK(spare_client_memory(options, 0) == 40 << 20);
+}
+
+TEST_CASE("without a memory limit, clients leave the machine to its other tenants") {
+  Options options = options_for_memory(std::uint64_t{17} << 30);
+  options.memory_limit.is_shared = true;
+  scale_defaults_to_memory(options);
+  CHECK(guaranteed_client_memory(options) + spare_client_memory(options, 0) == 1536 << 20);
 }
 
 TEST_CASE("a large machine keeps the usual defaults") {
   const Options options = options_for_memory(std::uint64_t{17} << 30);
   CHECK(options.quota_bytes == std::uint64_t{4} << 30);
-  CHECK(options.client_memory_bytes == Options().client_memory_bytes);
+  CHECK(guaranteed_client_memory(options) == Options().client_memory_bytes);
   CHECK(options.replica.unsaved_bytes_max == Options().replica.unsaved_bytes_max);
 }
 

@@ -352,4 +352,40 @@ TEST_CASE("a restore passes a store that was ahead of the clock, on whichever da
   }
 }
 
+TEST_CASE("long histories match a copy of every revision, across compaction and loading") {
+  for (std::uint64_t seed = 1; seed <= 3; ++seed) {
+    RandomWorkload workload(seed);
+    for (int round = 0; round < 6; ++round) {
+      for (std::uint64_t writes = 10 + workload.random.below(1000); writes > 0; --writes) {
+        workload.write();
+      }
+      check_history(workload.store, workload.ranges_by_revision);
+      workload.compact();
+      if (workload.random.below(3) == 0) {
+        workload.store = transfer_snapshot(workload.store);
+      }
+    }
+  }
+}
+
+// With a linear search, this test would follow 10^10 links.
+TEST_CASE("every version of a busy key is found while its history is compacted continuously") {
+  constexpr std::uint64_t kept = 100'000;
+  History history;
+  Random random(1);
+  for (Revision revision{2}; revision.value < 3 * kept; revision = revision.next()) {
+    KeyChange change{.key = "k", .revision = revision, .deleted = revision.value % 2 == 1};
+    if (change.deleted) {
+      change.old_value = VersionedValue{.value = {}, .mod_revision = revision.prev()};
+    }
+    history.add(std::move(change));
+    if (revision.value > kept + 2) {
+      history.compact({revision.value - kept});
+      history.discard_compacted();
+      const Revision from{revision.value - random.below(kept + 1)};
+      REQUIRE(history.first_change_since("k", from, revision) == history.index_of(from));
+    }
+  }
+}
+
 }  // namespace graftd::test

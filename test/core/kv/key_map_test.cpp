@@ -1,5 +1,6 @@
 #include "core/kv/mvcc/key_map.hpp"
 
+#include "core/entry.hpp"
 #include "core/random.hpp"
 
 #include <doctest/doctest.h>
@@ -211,7 +212,7 @@ TEST_CASE("the neighbors of deleted long keys are still found") {
   }
 }
 
-TEST_CASE("a search verifies the keys beside it, unless they are longer than 16 KiB") {
+TEST_CASE("a search verifies the keys beside it, unless they are longer than 256 bytes") {
   const auto finds_damage = [](std::size_t key_bytes, std::string_view sought) {
     KeyMap map;
     map.find_or_insert(std::string(key_bytes, 'k'));
@@ -220,8 +221,21 @@ TEST_CASE("a search verifies the keys beside it, unless they are longer than 16 
     return map.is_damaged();
   };
   for (const std::string_view sought : {"k", "l"}) {
-    CHECK(finds_damage(16 << 10, sought));
-    CHECK_FALSE(finds_damage((16 << 10) + 1, sought));
+    CHECK(finds_damage(256, sought));
+    CHECK_FALSE(finds_damage(257, sought));
+  }
+}
+
+TEST_CASE("a leaf whose keys all share one fingerprint is searched by key") {
+  KeyMap map;
+  for (std::uint64_t number = 0; map.size() < 8; ++number) {
+    const std::string key = std::to_string(number);
+    if (static_cast<std::uint16_t>(graftd::digest_of(std::string_view(key)).value) == 0) {
+      REQUIRE(map.find_or_insert(key).second);
+    }
+  }
+  for (auto cursor = map.first(); cursor.item() != nullptr; cursor.advance()) {
+    CHECK(map.find(cursor.item()->key) == &cursor.item()->versioned);
   }
 }
 

@@ -115,7 +115,7 @@ TEST_CASE_FIXTURE(SlicedStore, "a count at a past revision costs only the change
   CHECK(read.result().count == 5000);
 }
 
-TEST_CASE_FIXTURE(SlicedStore, "tombstones and the history of one key count toward a slice") {
+TEST_CASE_FIXTURE(SlicedStore, "tombstones count toward a slice, but newer versions do not") {
   put_many("deleted/", 1000);
   apply(Txn{.then_ops = {DeleteRangeOp{prefix_range("deleted/")}}});
   apply(Put{{{"hot", "first"}}});
@@ -129,7 +129,7 @@ TEST_CASE_FIXTURE(SlicedStore, "tombstones and the history of one key count towa
   CHECK(over_tombstones.result().kvs.empty());
   const KeyRange hot = single_key_range("hot");
   RangeRead through_history(hot, {.point = {revision}});
-  CHECK(run(through_history, 100, [] {}) >= 10);
+  CHECK(run(through_history, 100, [] {}) <= 1);
   CHECK(through_history.result().kvs.at(0).versioned.value == "first");
 }
 

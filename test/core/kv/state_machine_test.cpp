@@ -180,8 +180,6 @@ TEST_CASE("a state copied from a view has the same key digest as the original") 
   CHECK(copy.size() == state.size());
   state.close_view(view_owner);
   CHECK_FALSE(state.has_view(view_owner));
-  CHECK_FALSE(copy.discard_batch(100));
-  CHECK(copy.discard_batch(200));
 }
 
 }  // namespace graftd::kv

@@ -45,8 +45,10 @@ TEST_CASE_FIXTURE(AppliedStateFixture, "restoring a snapshot replaces the store 
   const Digest empty = state.state_hash();
   apply(open);
   apply(write);
-  const kv::StateMachine replaced = state.restore({9}, {}, {}, start_time.mono);
-  CHECK(replaced.size() == 1);
+  const Digest written = state.state_hash();
+  CHECK(state.release().size() == 1);
+  CHECK(state.state_hash() == written);
+  state.restore({{.position = {{9}, {}, {}}}, {}, {}}, start_time.mono);
   CHECK(state.index() == Index{9});
   CHECK(state.state_hash() == empty);
 }

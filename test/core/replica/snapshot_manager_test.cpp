@@ -13,14 +13,13 @@ namespace {
 
 struct SnapshotManagerFixture : MemberFixture {
   // Delivers a snapshot at index 9 that has one key, as the only chunk of a transfer from n1.
-  void receive_snapshot(std::uint64_t chunk, bool corrupt = false) {
+  void receive_snapshot(std::uint64_t chunk) {
     const kv::KeyValue kv{"k", {"v", {1}}};
-    kv::StateMachine store;
     store.load(kv.key, kv.versioned);
     const kv::SnapshotMetadata metadata{{{9}, {2}, {5}},
                                         {1},
                                         raft.configuration(),
-                                        corrupt ? Digest{} : kv::compute_state_hash(store, {}),
+                                        kv::compute_state_hash(store, {}),
                                         store.revisions()};
     const raft::InstallSnapshotRequest request{
         .transfer_id = 1, .chunk = chunk, .position = metadata.position};
@@ -56,6 +55,7 @@ struct SnapshotManagerFixture : MemberFixture {
     receiver.advance(ctx);
   }
 
+  kv::StateMachine store;  // What receive_snapshot() delivers.
   SnapshotDisk disk;
   SnapshotManager snapshots{
       identity.node, options, raft, state, monitor, recorder, disk, start_time};
@@ -89,6 +89,12 @@ TEST_CASE_FIXTURE(SnapshotManagerFixture,
   REQUIRE(out.snapshot_write);
   CHECK(out.messages_after_persist.empty());
   CHECK(state.index() == Index{});
+  CHECK(state.is_loaded());
+  finish_write();
+  CHECK_FALSE(state.is_loaded());
+  CHECK(out.messages_after_persist.empty());
+  const auto load = std::get<kv::SharedSnapshotLoad>(out.snapshot_write.value());
+  load->result = {load->metadata, store, {}};
   finish_write();
   CHECK(restored);
   CHECK(state.index() == Index{9});
@@ -115,9 +121,18 @@ TEST_CASE_FIXTURE(SnapshotManagerFixture,
 }
 
 TEST_CASE_FIXTURE(SnapshotManagerFixture,
-                  "S13: an unexpected or corrupt chunk restarts the transfer") {
-  SUBCASE("not the first chunk") { receive_snapshot(3); }
-  SUBCASE("wrong digest") { receive_snapshot(0, true); }
+                  "a snapshot that cannot be loaded makes the member reload its old files") {
+  receive_snapshot(0);
+  finish_write();
+  finish_write();
+  CHECK(out.must_reload);
+  CHECK_FALSE(restored);
+  CHECK(raft.snapshot_position().index == Index{});
+  CHECK(last_acknowledgment() == 0);
+}
+
+TEST_CASE_FIXTURE(SnapshotManagerFixture, "S13: an unexpected chunk restarts the transfer") {
+  receive_snapshot(3);
   CHECK_FALSE(receiver.is_receiving());
   CHECK_FALSE(out.snapshot_write);
   CHECK(std::get<raft::InstallSnapshotReply>(out.messages_after_persist.at(0).body).next_chunk ==

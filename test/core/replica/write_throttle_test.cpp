@@ -141,4 +141,24 @@ TEST_CASE("G8: a follower at its backlog limit is sent no entries") {
   CHECK(leader.raft.progress_of({"n1"})->next() == Index{4});
 }
 
+TEST_CASE("a write weighs what it reads, and a Kubernetes update weighs nothing") {
+  kv::StateMachine store;
+  store.apply({1}, kv::encode_command(kv::Put{{{"k", std::string(1 << 20, 'v')}}}));
+  const auto weight_of = [&](kv::Txn txn) {
+    return ApplyShares::weight_of(kv::TxnRequest{std::move(txn)}, store);
+  };
+  const kv::KeyRange key = kv::single_key_range("k");
+  const kv::Comparison unchanged{key, kv::CompareTarget::mod_revision};
+  CHECK(weight_of({{unchanged}, {kv::PutOp{"k", std::string(100'000, 'v')}}, {kv::RangeOp{key}}}) ==
+        0);
+  CHECK(weight_of({std::vector(320, unchanged)}) == 10);
+  kv::Comparison by_value{key, kv::CompareTarget::value, kv::Relation::equal, "a"};
+  CHECK(weight_of({{by_value}}) == 0);
+  by_value.relation = kv::Relation::greater;
+  CHECK(weight_of({{by_value, by_value}}) == 34);
+  by_value.range = kv::single_key_range("an earlier entry may create this key");
+  CHECK(weight_of({{by_value}}) == 1);
+  CHECK(ApplyShares::weight_of(kv::PutRequest{std::vector(320, kv::PutOp{"k", ""})}, store) == 10);
+}
+
 }  // namespace graftd::replica

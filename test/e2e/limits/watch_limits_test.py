@@ -94,7 +94,8 @@ class WatchLimits(unittest.TestCase):
             self.assertLess(node.memory_bytes("VmHWM") - before, 64 << 20)
 
     def test_a_watch_beyond_the_memory_for_long_keys_is_rejected_alone(self):
-        with Cluster(1) as cluster, WatchStream(node := cluster.start().wait_leader()) as stream:
+        flags = ["-client-memory", "512MiB"]
+        with Cluster(1, flags) as cluster, WatchStream(node := cluster.start().wait_leader()) as stream:
             self.assertNotIn(CANCELED, stream.create([field(KEY, b"a")])[0])
             responses = [stream.create([field(KEY, b"x" * 1_500_000)])[0] for _ in range(12)]
             self.assertNotIn(CANCELED, responses[0])

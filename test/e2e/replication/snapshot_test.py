@@ -10,7 +10,7 @@ from harness import EVENTS, Cluster, wait_until
 
 # Small enough that a few seconds of writes make many snapshots.
 FLAGS = (*EVENTS, "-snapshot-interval", "100ms", "-snapshot-threshold", "200",
-         "-trailing-logs", "100", "-snapshot-bytes-max", "200000", "-trailing-bytes-max", "50000",
+         "-trailing-logs", "10", "-snapshot-bytes-max", "200000", "-trailing-bytes-max", "50000",
          "-snapshot-part-bytes-max", "20000")
 VALUE = "v" * 200
 
@@ -65,6 +65,20 @@ class Snapshots(unittest.TestCase):
             lagging.start()
             cluster.wait_caught_up()
             wait_until("the same state", lambda: self.same_state(leader, lagging))
+
+    def test_a_follower_that_was_away_briefly_catches_up_from_the_log(self):
+        with Cluster(3, ("-snapshot-bytes-max", "200000", "-trailing-bytes-max", "50000")) as cluster:
+            cluster.start()
+            for was_leader in (False, True):
+                leader = cluster.wait_leader()
+                absent = next(node for node in cluster.nodes if (node is leader) == was_leader)
+                cluster.wait_caught_up()
+                absent.kill()
+                write_keys(cluster.wait_leader(), 0, 4000)
+                absent.start()
+                cluster.wait_caught_up()
+                self.assertNotIn("receiving snapshot", absent.stderr())
+                wait_until("a short log", lambda: cluster.wait_leader().status()["log_bytes"] < 600000)
 
     def test_D10_kills_during_snapshots_lose_no_acknowledged_write(self):
         with Cluster(3, FLAGS) as cluster:

@@ -32,9 +32,9 @@ struct SmallBudget {
     }
   };
 
-  SmallBudget() {
+  explicit SmallBudget(std::size_t connections = 16) {
     ClientBudgetOptions options;
-    options.limits = {64 * mib, 16, 160, 160, 160, 16 * mib};
+    options.limits = {64 * mib, connections, 160, 160, 160, 16 * mib};
     options.anonymous_limits = {4 * mib, 4, 16, 0, 8, mib};
     options.requires_credentials = [this] { return requires_credentials; };
     options.logger = [this](const std::string& message) { log.push_back(message); };
@@ -73,6 +73,45 @@ TEST_CASE_FIXTURE(SmallBudget, "a charge counts until it is released, also after
   CHECK(budget->stats().used.memory == 3000);
   charge = {};
   CHECK(budget->stats().used.memory == 0);
+}
+
+TEST_CASE_FIXTURE(SmallBudget, "spare memory raises the limits of authenticated clients only") {
+  budget->set_spare_memory(64 * mib);
+  Client& client = connect("alice");
+  CHECK(client.take_all(Resource::watches) == 320);
+  CHECK(client.take_all(Resource::requests) == 160);
+  CHECK(client.account->shares().watch_response_bytes ==
+        2 * ConnectionShares().watch_response_bytes);
+  CHECK(client.take(Resource::memory, 100 * mib));
+  CHECK(!connect("").take(Resource::memory, 5 * mib));
+  budget->set_spare_memory(40 * mib);
+  CHECK(client.evictions == 0);
+  budget->set_spare_memory(0);
+  CHECK(client.evictions == 1);
+}
+
+TEST_CASE("a crowd keeps its watches against newcomers, and gives way to the store") {
+  SmallBudget crowd(10'000);
+  crowd.budget->set_spare_memory(64 * mib);
+  std::vector<const SmallBudget::Client*> watchers;
+  for (int i = 0; i < 1500; ++i) {
+    SmallBudget::Client& client = crowd.connect("agent", "host" + std::to_string(i));
+    client.charges.push_back(client.account->charge(Resource::memory, mib / 8));
+    if (client.account->try_charge(Resource::watches)) {
+      watchers.push_back(&client);
+    }
+  }
+  const auto connected = [&] {
+    return std::ranges::count(watchers, 0, &SmallBudget::Client::evictions);
+  };
+  CHECK(connected() == std::ssize(watchers));
+  CHECK(watchers.size() / 8 == crowd.budget->admission_limit() / mib);
+  CHECK(crowd.connect("agent").take(Resource::requests));
+  CHECK(crowd.connect("root").take(Resource::watches));
+  CHECK(crowd.connect("alice").take(Resource::watches));
+  crowd.budget->set_spare_memory(0);
+  CHECK(connected() > 45 * 8);
+  CHECK(crowd.connect("agent").take(Resource::memory, 4 * mib));
 }
 
 TEST_CASE_FIXTURE(SmallBudget, "without contention one client may use the whole limit") {

@@ -85,6 +85,7 @@ class BackupRun {
   std::function<void()> before_read = [] {};  // Runs before each read of keys or changes.
   int rejections = 0;                         // The number of further reads that fail as busy.
   int pauses = 0;
+  std::function<void(const replica::ClientResponse&)> on_release;
   std::weak_ptr<const Revision> pin;
   std::string file;
 
@@ -121,7 +122,12 @@ class BackupRun {
   std::deque<std::pair<kv::Request, Callback>> pending_;
   std::shared_ptr<BackupStream> stream_ = std::make_shared<BackupStream>(
       [this](kv::Request request, Duration /*timeout*/, Callback done) {
-        pending_.emplace_back(std::move(request), std::move(done));
+        const auto* watch = std::get_if<kv::WatchRequest>(&request);
+        if (watch != nullptr && watch->ends_with_store) {
+          on_release = std::move(done);
+        } else {
+          pending_.emplace_back(std::move(request), std::move(done));
+        }
       },
       0);
 };
@@ -228,6 +234,15 @@ TEST_CASE("a backup fails and releases its pin if the overload lasts") {
     CHECK_FALSE(run.read_chunk());
   }
   CHECK(run.pin.expired());
+}
+
+TEST_CASE("a stalled backup lets go of a store that is being replaced") {
+  BackupRun run;
+  fill_for_backup(run);
+  REQUIRE(run.start());
+  run.on_release({.body = kv::Error{kv::ErrorCode::unavailable, "loading"}});
+  CHECK(run.pin.expired());
+  CHECK_FALSE(run.read_chunk());
 }
 
 }  // namespace graftd::test

@@ -166,6 +166,36 @@ TEST_CASE_FIXTURE(SchedulerFixture,
   CHECK(rejected.size() == 7);
 }
 
+TEST_CASE_FIXTURE(SchedulerFixture, "a read waits behind long reads, but not for a lost quorum") {
+  const Account ann = connect("ann");
+  client_deadline = now + std::chrono::hours(1);
+  for (int i = 0; i < 5; ++i) {
+    read(ann, "large scan");
+  }
+  now += std::chrono::minutes(5);
+  loop.run_one();
+  CHECK(rejected.empty());
+  in_progress.front()({.body = kv::Error{kv::ErrorCode::quorum_timeout, ""}});
+  loop.run();
+  CHECK(started.size() == 2);
+  CHECK(rejected.size() == 4);
+}
+
+TEST_CASE_FIXTURE(SchedulerFixture, "reads wait for the responses of other clients to be sent") {
+  std::vector<net::Charge> unsent(100);
+  for (net::Charge& charge : unsent) {
+    const Account other = connect("ann");
+    charge = other->charge(net::Resource::memory, other->budget().limits().memory / 800 * 7);
+  }
+  read(connect("ann"), "large");
+  read(connect("ann"), "large page", auth::RequestPurpose::next_page);
+  CHECK(started.empty());
+  read(connect("ann"), "large sort", auth::RequestPurpose::urgent_page);
+  unsent.clear();
+  loop.run();
+  CHECK(started == std::vector<std::string>{"large sort", "large page", "large"});
+}
+
 TEST_CASE_FIXTURE(SchedulerFixture, "a burst of writes outlasts a pause of slow disks") {
   const Account ann = connect("ann");
   client_deadline = now + std::chrono::minutes(2);

@@ -44,10 +44,9 @@ void Checker::record_entries(const std::vector<Entry>& entries) {
 void Checker::on_snapshot_written(const Node& node, const kv::SnapshotWrite& write) {
   if (const auto* delta = std::get_if<kv::SnapshotDelta>(&write)) {
     check_snapshot_metadata(node, delta->metadata);
-  } else if (const auto* chunk = std::get_if<kv::SnapshotChunk>(&write);
-             chunk != nullptr && chunk->metadata) {
-    infer_commit_from_snapshot(node, *chunk->metadata);
-    check_snapshot_metadata(node, *chunk->metadata);
+  } else if (const kv::SnapshotMetadata* metadata = replacement_in(write)) {
+    infer_commit_from_snapshot(node, *metadata);
+    check_snapshot_metadata(node, *metadata);
   }
 }
 

@@ -291,8 +291,7 @@ bool RealStorage::write_snapshot(const kv::SnapshotWrite& write) {
 // An audit is slow, so it runs only after a read error, and before a write that would hide a loss.
 WriteResult RealStorage::write(const kv::SnapshotWrite& write) {
   const auto* restored = std::get_if<kv::RestoredValues>(&write);
-  const auto* chunk = std::get_if<kv::SnapshotChunk>(&write);
-  if (restored != nullptr || (is_sabotaged_ && chunk != nullptr && chunk->metadata)) {
+  if (restored != nullptr || (is_sabotaged_ && replacement_in(write) != nullptr)) {
     damage_.audit();
   }
   const std::uint64_t errors_before = disk_.read_errors()->count;

@@ -83,7 +83,7 @@ struct ValueStore {
     source.drain_delta();
     put(1, 1);
     for (kv::SnapshotChunk& chunk : source.snapshot_chunks(20'000)) {
-      chunk.is_rewrite = true;
+      chunk.source = kv::SnapshotChunk::Source::rewrite;
       write(chunk);
     }
     source.drain_delta();

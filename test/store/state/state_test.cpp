@@ -162,6 +162,40 @@ TEST_CASE("S5, S9: a received snapshot replaces the stored state completely or n
   check_matches(store.release_recovered(), sent);
 }
 
+TEST_CASE("a snapshot from the leader replaces the files only after it has been verified") {
+  const ScratchDirectory scratch;
+  SourceState old;
+  old.put("old", std::string(5000, 'o'));
+  SourceState sent;
+  sent.index = 10;
+  sent.put("new", std::string(5000, 'n'));
+  std::vector<kv::SnapshotChunk> chunks = sent.snapshot_chunks(2000);
+  const auto load = std::make_shared<kv::SnapshotLoad>(kv::SnapshotLoad{sent.metadata()});
+  bool is_intact = false;
+  SUBCASE("intact") { is_intact = true; }
+  SUBCASE("wrong state hash") { ++chunks.back().metadata->state_hash.value; }
+  SUBCASE("wrong history") { load->history_digest = {1}; }
+  {
+    NodeDirectory node(scratch / "data");
+    StateStore store = node.open_state();
+    store.write(old.drain_delta());
+    for (kv::SnapshotChunk& chunk : chunks) {
+      chunk.source = kv::SnapshotChunk::Source::leader;
+      store.write(chunk);
+    }
+    store.write(load);
+    CHECK(load->result.has_value() == is_intact);
+    CHECK(load->error.empty() == is_intact);
+    while (store.run_maintenance(0)) {
+    }
+    CHECK(store.value_usage().values == 1);
+  }
+  NodeDirectory node(scratch / "data");
+  StateStore store = node.open_state();
+  CHECK(store.value_damage().empty());
+  check_matches(store.release_recovered(), is_intact ? sent : old);
+}
+
 TEST_CASE("S10: a restarted snapshot transfer leaves nothing of the first attempt") {
   const ScratchDirectory scratch;
   SourceState first;

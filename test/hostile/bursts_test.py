@@ -1,0 +1,99 @@
+"""A client that reads its responses is not evicted because others ask at the same time.
+
+In each burst, the clients together need several times the member's memory for clients.
+"""
+
+import contextlib
+import json
+import time
+from concurrent import futures
+
+import pytest
+
+from harness import Cluster
+from harness.gateway import b64
+from harness.grpc_client import GrpcConnection
+from harness.wire import DATA, DEFAULT_WINDOW, PUT, RANGE, TXN, WATCH, field, prefix_range, window_update
+
+CLIENTS = 100
+VALUE = bytes(1_000_000)
+THREE = field(1, b"v/000") + field(2, b"v/003")
+DELAY_S = 0.3
+
+
+class SlowConnection(GrpcConnection):
+    """Takes a while to accept more than the start of a response, so the kernel cannot buffer it."""
+
+    def __init__(self, port):
+        self.opened = set()
+        super().__init__(port, timeout_s=120)
+
+    def client_preface(self, _):
+        return super().client_preface(DEFAULT_WINDOW)
+
+    def handle_frame(self, kind, flags, number, payload):
+        super().handle_frame(kind, flags, number, payload)
+        if kind == DATA and len(payload) > 1000 and number not in self.opened:
+            self.opened.add(number)
+            time.sleep(DELAY_S)
+            self.output += window_update(number, 1 << 29)
+
+
+def calls(method, request, count=1):
+    def run(connection, _):
+        for stream in [connection.start(method, request) for _ in range(count)]:
+            assert list(connection.messages(stream))
+    return run
+
+
+def replay(connection, number):
+    stream = connection.start(WATCH, field(1, field(1, b"v/%03d" % number) + field(3, 1)))
+    assert any(len(message) > len(VALUE) for message in connection.messages(stream))
+
+
+GRPC_BURSTS = {
+    "get": calls(RANGE, field(1, b"v/000")),
+    "several gets": calls(RANGE, field(1, b"v/000"), 3),
+    "list": calls(RANGE, THREE),
+    "list that begins with small values": calls(RANGE, field(1, b"s/") + field(2, b"v/002")),
+    "sorted list": calls(RANGE, THREE + field(5, 2)),
+    "streamed list": calls(RANGE + "Stream", THREE),
+    "lists of small values": calls(RANGE, prefix_range(b"s/"), 3),
+    "long transaction": calls(TXN, field(2, field(1, THREE)) + field(2, field(1, field(1, bytes(50_000))))),
+    "put": calls(PUT, field(1, b"w") + field(2, VALUE)),
+    "several puts": calls(PUT, field(1, b"w") + field(2, bytes(300_000)), 3),
+    "puts within the first window": calls(PUT, field(1, b"w") + field(2, bytes(60_000)), 3),
+    "put with the previous value": calls(PUT, field(1, b"v/099") + field(2, VALUE) + field(4, 1)),
+    "watch": replay,
+}
+HTTP_BURSTS = {
+    "get": ("GET", "/v1/kv/v/000?timeout=1m", None),
+    "list": ("POST", "/v3/kv/range", json.dumps({"key": b64("v/000"), "range_end": b64("v/003")})),
+    "put": ("PUT", "/v1/kv/w?timeout=1m", VALUE),
+}
+
+
+@pytest.fixture(scope="module")
+def node():
+    with Cluster(1, ["-client-memory", "64MiB", "-http-threads", "2"]) as cluster:
+        leader = cluster.start().wait_leader()
+        with GrpcConnection(leader.http_port) as connection:
+            for number in range(CLIENTS):
+                connection.call(PUT, field(1, b"v/%03d" % number) + field(2, VALUE))
+                puts = (field(1, b"s/%d/%d" % (number, key)) + field(2, bytes(300)) for key in range(20))
+                connection.call(TXN, b"".join(field(2, field(2, put)) for put in puts))
+        yield leader
+
+
+@pytest.mark.parametrize("name", GRPC_BURSTS)
+def test_every_grpc_client_is_served(node, name):
+    with contextlib.ExitStack() as stack, futures.ThreadPoolExecutor(CLIENTS) as pool:
+        connections = [stack.enter_context(SlowConnection(node.http_port)) for _ in range(CLIENTS)]
+        list(pool.map(GRPC_BURSTS[name], connections, range(CLIENTS)))
+
+
+@pytest.mark.parametrize("name", HTTP_BURSTS)
+def test_every_http_client_is_served_or_refused(node, name):
+    with futures.ThreadPoolExecutor(CLIENTS) as pool:
+        statuses = set(pool.map(lambda _: node.request(*HTTP_BURSTS[name], 120).status, range(CLIENTS)))
+    assert statuses - {429} == {200}
