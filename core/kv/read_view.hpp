@@ -61,7 +61,7 @@ class KeyScan {
 
   const KeyRange* range_;
   ReadPoint point_;
-  std::optional<SharedBytes> next_key_;  // Set after the first slice.
+  SharedBytes next_key_;  // Empty until a slice has ended.
 };
 
 // Counts the keys that were in a range at a revision. The key map counts its keys without visiting
@@ -216,7 +216,8 @@ template <class Callback>
 bool KeyScan::advance(const StateMachine& store, WorkBudget& work, const Callback& visit) {
   const History& history = store.history();
   const auto& tombstones = history.tombstones();
-  const std::string_view from = next_key_ ? next_key_->view() : range_->from;
+  const std::string_view from =
+      next_key_.empty() ? std::string_view(range_->from) : next_key_.view();
   const Revision first_undone = point_.first_undone();
   const bool has_later_changes = history.index_of(first_undone) < history.size();
   auto tombstone = has_later_changes ? tombstones.lower_bound(from) : tombstones.end();

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <functional>
-#include <memory>
 #include <numeric>
 #include <variant>
 
@@ -46,14 +45,13 @@ class ReadEstimator {
     std::uint64_t keys = 0;
     bool is_cut_short = options.mode == RangeMode::count;
     if (!is_cut_short) {
-      // On the stack, GCC wrongly reports that the scan's optional key is uninitialized.
-      const auto scan = std::make_unique<KeyScan>(range, ReadPoint{revision});
-      scan->advance(store_, work_, [&](std::string_view key, const VersionedValue& versioned) {
-        ++keys;
-        is_cut_short = options.limit != 0 && keys > options.limit;
-        bytes += is_cut_short ? 0 : approximate_bytes(key, versioned);
-        return !is_cut_short;
-      });
+      KeyScan(range, {revision})
+          .advance(store_, work_, [&](std::string_view key, const VersionedValue& versioned) {
+            ++keys;
+            is_cut_short = options.limit != 0 && keys > options.limit;
+            bytes += is_cut_short ? 0 : approximate_bytes(key, versioned);
+            return !is_cut_short;
+          });
     }
     if (is_cut_short && options.mode != RangeMode::keys) {
       KeyCount(range, {revision}).advance(store_, work_);

@@ -174,6 +174,8 @@ class WatchFeed : public std::enable_shared_from_this<WatchFeed> {
   std::optional<HistoryWindow> window_;  // Unset if that read has failed, or after window_expiry_.
   Instant window_expiry_;
 
+  Instant response_started_at_;  // Of the latest response that could have waited for memory.
+
   std::int64_t work_left_ = 0;  // In the current slice, in units of about 0.2 µs.
   bool is_slice_requested_ = false;
   SetQueue runnable_;

@@ -60,14 +60,6 @@ std::vector<kv::Value*> unloaded_values(std::span<kv::WatchEvent> events) {
   return values;
 }
 
-bool has_room_to_encode(net::ClientAccount& account, const WatchOutput& output) {
-  std::size_t bytes = 0;
-  for (const SharedEvent& event : output.events) {
-    bytes += event_size(*event, output.prev_kv);
-  }
-  return bytes <= net::small_request_bytes_max || account.has_room_for(bytes);
-}
-
 }  // namespace
 
 WatchSet::WatchSet(std::shared_ptr<WatchFeed> feed,
@@ -466,7 +458,7 @@ net::SharedOutput WatchSet::encode(const WatchOutput& output,
     return bytes;
   }
   // Only the first event waits for memory, because a response that has begun holds some.
-  if (index == 0 && !has_room_to_encode(*account_, output)) {
+  if (index == 0 && !admit_response(output)) {
     feed_->schedule_at(*this, now() + net::ClientAccount::throttle_interval);
     return nullptr;
   }
@@ -693,6 +685,30 @@ WatchCursor* WatchSet::watch_of(const Read& read) {
                  watch->next_revision == read.start_revision
              ? watch
              : nullptr;
+}
+
+// The waiting watches may hold the memory themselves, so one goes ahead now and then if it fits.
+bool WatchSet::admit_response(const WatchOutput& output) {
+  constexpr Duration stall_max = std::chrono::milliseconds(100);
+  std::size_t bytes = 0;
+  for (const SharedEvent& event : output.events) {
+    bytes += event_size(*event, output.prev_kv);
+  }
+  if (bytes <= net::small_request_bytes_max) {
+    return true;
+  }
+  if (!account_->has_room_for(bytes)) {
+    if (now() - feed_->response_started_at_ < stall_max) {
+      return false;
+    }
+    const net::ClientBudget& budget = account_->budget();
+    const std::size_t limit = budget.limits().memory;
+    if (budget.stats().used.memory + bytes > limit - limit / 16) {
+      return false;
+    }
+  }
+  feed_->response_started_at_ = now();
+  return true;
 }
 
 }  // namespace graftd::service

@@ -160,6 +160,7 @@ class WatchSet : public std::enable_shared_from_this<WatchSet> {
   std::optional<WatchOutput> next_progress();
   std::optional<WatchOutput> next_events();
 
+  bool admit_response(const WatchOutput& output);
   void load_events(const WatchOutput& output, std::size_t first, EventEncoder encoder);
   void on_loaded(std::vector<kv::WatchEvent> events,
                  const kv::Response& response,

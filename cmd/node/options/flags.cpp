@@ -232,9 +232,8 @@ std::vector<Row> general_rows(Flags& flags, Options& options) {
       {"client-memory",
        size(options.client_memory_bytes, client_memory_min, 1024 * gibibyte),
        "most memory for all client connections, requests, watches and unsent responses; at the "
-       "limit, "
-       "the largest consumer is slowed or disconnected (default: what the store leaves free, and "
-       "at most 1536MiB without a memory limit)",
+       "limit, the largest consumer is slowed or disconnected (default: what the store leaves "
+       "free, and at most 1536MiB without a memory limit)",
        by_variable,
        Setting::client_memory},
       {"quota-bytes",

@@ -227,11 +227,6 @@ std::optional<VersionedValue> KeyMap::extract(std::string_view key) {
   return extracted;
 }
 
-void KeyMap::erase_last() {
-  ensure(size_ > 0, "erase_last() is called only on a non-empty map");
-  erase(directory_.size() - 1, leaf_at(directory_.size() - 1).items.size() - 1);
-}
-
 // Removes an item, and merges its leaf with a neighbor if the two together fill at most a quarter
 // of a leaf.
 void KeyMap::erase(std::size_t leaf, std::size_t index) {

@@ -103,9 +103,6 @@ class KeyMap {
   // Removes `key` and returns its value, or nullopt if the key did not exist.
   std::optional<VersionedValue> extract(std::string_view key);
 
-  // Removes the greatest key, which is the cheapest to remove. Requires: the map is not empty.
-  void erase_last();
-
   std::uint64_t size() const { return size_; }
 
   // Returns the length of the longest key that the map has ever held.

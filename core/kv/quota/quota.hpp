@@ -153,10 +153,11 @@ class Quota {
   // Returns the number of compactions that the quota has forced. Not replicated.
   std::uint64_t forced_compactions() const { return forced_compactions_; }
 
-  // Returns a copy that has only status().
+  // Returns a copy that has only status() and delete_bytes().
   Quota without_records() const {
     Quota copy;
     copy.status_ = status_;
+    copy.delete_bytes_ = delete_bytes_;
     return copy;
   }
 

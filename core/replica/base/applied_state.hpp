@@ -48,9 +48,8 @@ class AppliedState {
   // or sent as a snapshot.
   bool is_applying() const { return txn_ != nullptr; }
 
-  // Gives up the store to make room for a snapshot, and abandons a partly applied entry. index()
-  // and
-  // state_hash() stay as they are. Requires: is_loaded().
+  // Gives up the store to make room for a snapshot, and abandons a partly applied entry.
+  // index() and state_hash() stay as they are. Requires: is_loaded().
   kv::StateMachine release();
 
   // Returns false from release() until restore(). Nothing may then be applied, read or saved.

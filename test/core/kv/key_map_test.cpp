@@ -150,19 +150,6 @@ TEST_CASE("erasing keys merges and frees leaves") {
   CHECK(map.leaf_count() == 0);
 }
 
-TEST_CASE("erase_last removes the greatest key until the map is empty") {
-  KeyMap map;
-  for (std::uint64_t i = 0; i < 3 * KeyMap::leaf_capacity; ++i) {
-    add_key(map, i);
-  }
-  for (std::uint64_t i = 3 * KeyMap::leaf_capacity; i > 0; --i) {
-    REQUIRE(map.find(numbered_key(i - 1)) != nullptr);
-    map.erase_last();
-    REQUIRE(map.find(numbered_key(i - 1)) == nullptr);
-  }
-  CHECK(map.leaf_count() == 0);
-}
-
 TEST_CASE("random operations give the same results as on a std::map") {
   Random random(11);
   for (const std::uint64_t range : {10U, 300U, 3'000U}) {
