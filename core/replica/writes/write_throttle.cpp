@@ -42,8 +42,11 @@ void add_inputs(const kv::Txn& txn, const kv::StateMachine& store, StoredInputs&
     // A test for equality reads only a value that is as long as its operand.
     const bool tests_order =
         comparison.relation == kv::Relation::less || comparison.relation == kv::Relation::greater;
-    if (tests_order || !kv::is_one_key(comparison.range)) {
+    if (!kv::is_one_key(comparison.range)) {
+      ++inputs.value_comparisons;  // It also counts as open-ended.
+    } else if (tests_order) {
       ++inputs.value_comparisons;
+      ++inputs.known_weight;
     } else if (comparison.value.size() >= kv::large_value_bytes_min) {
       inputs.known_weight += 1 + comparison.value.size() / read_bytes_per_weight;
     }
@@ -145,7 +148,7 @@ std::size_t ApplyShares::weight_of(const kv::Request& request, const kv::StateMa
   if (open_ended > 0 || inputs.value_comparisons > 0) {
     const std::uint64_t estimate = kv::estimate_response_bytes(store, request);
     weight += open_ended * (estimate > cheap_estimate_max ? heavy_weight : 1);
-    weight += inputs.value_comparisons * (1 + estimate / read_bytes_per_weight);
+    weight += inputs.value_comparisons * (estimate / read_bytes_per_weight);
   }
   return weight;
 }

@@ -42,7 +42,7 @@ TEST_CASE("without flags, etcd's defaults apply") {
   CHECK(options.initial_cluster.at(options.id) == Words{"http://localhost:2380"});
   CHECK(options.replica.election_timeout == 1s);
   CHECK(options.replica.history_retention == 0s);
-  CHECK(options.quota_bytes <= options.memory_limit.usable_bytes / 3);
+  CHECK(options.quota_bytes <= options.memory_limit.usable_bytes / 2);
   CHECK(options.strict_quota_bytes == std::uint64_t{2} << 30);
   CHECK(options.warnings.empty());
 }

@@ -57,14 +57,22 @@ TEST_CASE("small requests are served while stalled uploads use the whole memory 
   constexpr std::size_t limit = 4 << 20;
   const ServerOptions options = options_with_health(net::Resource::memory, limit);
   ServerThread server(options);
+  RawClient established(server.port());
   const auto uploads = connect_clients(
       server, 100, "POST /x HTTP/1.1\r\nHost: a\r\nContent-Length: 8000000\r\n\r\nb");
   REQUIRE(server.eventually([&] {
     const net::ClientBudgetStats stats = options.budget->stats();
     return stats.evictions.memory + stats.refusals.memory > 0;
   }));
-  CHECK(status_of(send_and_receive(server, ordinary_get)) == 200);
+  established.send(ordinary_get);
+  CHECK(status_of(established.read_response()) == 200);
   CHECK(status_of(send_and_receive(server, health_check)) == 200);
+  // New clients take turns, so this one is refused until another has had its place for a moment.
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(5);
+  while (status_of(send_and_receive(server, ordinary_get)) != 200) {
+    REQUIRE(std::chrono::steady_clock::now() < deadline);
+    std::this_thread::sleep_for(std::chrono::milliseconds(20));
+  }
   CHECK(server.eventually([&] { return options.budget->stats().used.memory <= limit; }));
 }
 
