@@ -37,6 +37,8 @@ constexpr ResourceAmounts modest_amounts{.memory = 256 << 10,
                                          .request_bytes = 16 << 10};
 
 constexpr std::size_t latecomers_max = 16;
+// An ordinary watch takes between half of this and all of it.
+constexpr std::size_t watch_bytes_typical = 1024;
 
 constexpr std::chrono::milliseconds throttle_pause{100};
 constexpr std::chrono::milliseconds throttle_resume{2};
@@ -392,8 +394,8 @@ std::string ClientAccount::describe_refusal(Resource resource) const {
   const std::string& flag = budget_->options_.flag;
   const bool is_adjustable = !flag.empty() && grows_with_memory(resource);
   const std::string advice = is_adjustable ? ", or raise " + flag : "";
-  if (resource == Resource::watches && budget_->is_latecomer(*this)) {
-    return "there is no memory for more clients; try again later" + advice;
+  if (resource == Resource::watches && budget_->is_crowded()) {
+    return "there is no memory for more watches; try again later" + advice;
   }
   return fmt::format(
       "clients have reached the limit of {}, and this client is among the largest "
@@ -547,6 +549,10 @@ std::size_t ClientBudget::limit(Sum sum, Resource resource) const {
   if (resource == Resource::memory) {
     return guaranteed + spare_memory_;
   }
+  // The memory should run out first, because at this limit newcomers displace older watchers.
+  if (resource == Resource::watches) {
+    return guaranteed + 4 * (scaled(guaranteed) - guaranteed);
+  }
   return grows_with_memory(resource) ? scaled(guaranteed) : guaranteed;
 }
 
@@ -652,13 +658,13 @@ void ClientBudget::enforce(Sum sum, Resource resource) {
 }
 
 // Modest connections are never throttled or refused, so only an eviction gets back the room for
-// large requests once a lower limit has let them take half of it.
+// large requests once a lower limit has let them take a quarter of it.
 void ClientBudget::evict_crowd() {
   const std::lock_guard lock(mutex_);
   tally(authenticated_sum, true);
   const std::size_t crowd = pools_[authenticated_sum].modest_memory;
   const std::size_t allowed = admission_limit();
-  if (crowd > allowed + options_.limits.memory / 16) {
+  if (crowd > allowed + options_.limits.memory / 32) {
     evict_rivals(authenticated_sum, nullptr, Rival::user, Resource::memory, crowd - allowed);
   }
 }
@@ -671,11 +677,21 @@ bool ClientBudget::is_latecomer(const ClientAccount& account) const {
   return std::ranges::count(latecomers_, &account) > 0;
 }
 
+// Watches stay, so they must not take the room for which large requests would then wait in vain.
 bool ClientBudget::admit_watch(const ClientAccount& account) {
-  if (!is_latecomer(account)) {
+  if (!is_crowded()) {
     return true;
   }
+  const bool is_late = is_latecomer(account);
   const std::lock_guard lock(mutex_);
+  tally(authenticated_sum, false);
+  const bool is_packed =
+      pools_[authenticated_sum].modest_memory > admission_limit() + options_.limits.memory / 64;
+  const std::size_t maximum = limit(authenticated_sum, Resource::memory);
+  const bool is_small = account.user_node_->held.memory <= maximum / 16;
+  if (!is_late && (!is_packed || is_small)) {
+    return true;
+  }
   record_refusal(account, Resource::memory);
   return false;
 }
@@ -934,7 +950,7 @@ void ClientBudget::tally(Sum sum, bool force) {
           amounts.*resource_fields[counter] = account->held(static_cast<Resource>(counter));
         }
         add_child(address, amounts);
-        if (amounts.memory <= modest_amounts.memory) {
+        if (amounts.memory <= modest_amounts.memory + amounts.watches * watch_bytes_typical) {
           pool.modest_memory += amounts.memory;
         }
       }

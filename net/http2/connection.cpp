@@ -527,7 +527,14 @@ void Connection::schedule_timeout_check() {
 }
 
 Duration Connection::stall_timeout() const {
-  return client_.is_anonymous() ? limits_.anonymous_timeout : limits_.stall_timeout;
+  if (client_.is_anonymous()) {
+    return limits_.anonymous_timeout;
+  }
+  // Other clients may be waiting for the memory that this one holds.
+  if (client_.account()->holds_too_much_memory()) {
+    return std::min<Duration>(limits_.stall_timeout, std::chrono::seconds(5));
+  }
+  return limits_.stall_timeout;
 }
 
 Duration Connection::idle_timeout() const {

@@ -32,9 +32,9 @@ struct SmallBudget {
     }
   };
 
-  explicit SmallBudget(std::size_t connections = 16) {
+  explicit SmallBudget(std::size_t connections = 16, std::size_t watches = 160) {
     ClientBudgetOptions options;
-    options.limits = {64 * mib, connections, 160, 160, 160, 16 * mib};
+    options.limits = {64 * mib, connections, 160, watches, 160, 16 * mib};
     options.anonymous_limits = {4 * mib, 4, 16, 0, 8, mib};
     options.requires_credentials = [this] { return requires_credentials; };
     options.logger = [this](const std::string& message) { log.push_back(message); };
@@ -78,7 +78,7 @@ TEST_CASE_FIXTURE(SmallBudget, "a charge counts until it is released, also after
 TEST_CASE_FIXTURE(SmallBudget, "spare memory raises the limits of authenticated clients only") {
   budget->set_spare_memory(64 * mib);
   Client& client = connect("alice");
-  CHECK(client.take_all(Resource::watches) == 320);
+  CHECK(client.take_all(Resource::watches) == 800);
   CHECK(client.take_all(Resource::requests) == 160);
   CHECK(client.account->shares().watch_response_bytes ==
         2 * ConnectionShares().watch_response_bytes);
@@ -112,6 +112,21 @@ TEST_CASE("a crowd keeps its watches against newcomers, and gives way to the sto
   crowd.budget->set_spare_memory(0);
   CHECK(connected() > 45 * 8);
   CHECK(crowd.connect("agent").take(Resource::memory, 4 * mib));
+}
+
+TEST_CASE("connections with many watches leave room for large requests as the store grows") {
+  SmallBudget crowd(10'000, 100'000);
+  crowd.budget->set_spare_memory(32 * mib);
+  for (int i = 0; i < 160; ++i) {
+    SmallBudget::Client& client = crowd.connect("agent");
+    REQUIRE(client.take(Resource::watches, 500));
+    REQUIRE(client.take(Resource::memory, 360 << 10));
+  }
+  SmallBudget::Client& reader = crowd.connect("agent");
+  for (std::size_t spare = 32; spare > 0; --spare) {
+    crowd.budget->set_spare_memory(spare * mib);
+    CHECK(reader.account->has_room_for(4 * mib));
+  }
 }
 
 TEST_CASE_FIXTURE(SmallBudget, "without contention one client may use the whole limit") {
