@@ -149,11 +149,13 @@ class Damage(ArchiveCase):
         archive.start().catch_up().stop()
         self.assertEqual(archive.values(), values_of(self.source))
 
-    def test_the_archiver_begins_a_generation_if_its_last_base_or_changes_are_damaged(self):
+    def test_the_archiver_begins_a_generation_if_its_bases_or_changes_are_damaged(self):
         archive = self.archive
         for generations, is_base in ((2, False), (3, True)):
-            flip(next(file.path for file in reversed(archive.files())
-                      if file.is_base == is_base and file.first < file.last), 1)
+            # The archiver may have saved several bases, and would fall back on an intact one.
+            for file in archive.files():
+                if file.is_base == is_base and file.first < file.last:
+                    flip(file.path, 1)
             self.source.put(b"key", b"%d" % generations)
             archive.start("-base-interval", "100ms").wait("a generation", lambda: len(archive.spans()) == generations)
             archive.catch_up().stop()

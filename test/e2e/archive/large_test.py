@@ -82,7 +82,9 @@ class LargeOnEtcd(LargeOnGraftd):
         self.assert_complete()
 
     def test_a_revision_that_is_far_larger_than_the_store_is_left_to_a_base(self):
-        source, archive = self.start_source("--max-request-bytes=200000000", "--max-txn-ops=1000")
+        # etcd gives a write 5 s plus two election timeouts, which this one can exceed on a busy machine.
+        source, archive = self.start_source("--max-request-bytes=200000000", "--max-txn-ops=1000",
+                                            "--election-timeout=7000")
         archive.start().catch_up()
         with GrpcConnection(source.http_port) as connection:
             revision = put_all(connection, (b"%d" % number for number in range(140)), b"v" * 1_000_000)
