@@ -495,6 +495,18 @@ std::size_t ClientBudget::admission_limit() const {
   return uncontended_amount(Resource::memory, maximum) - options_.limits.memory / 8;
 }
 
+bool ClientBudget::is_nearly_full() const {
+  const std::size_t margin = options_.limits.memory / 16;
+  return used(authenticated_sum, Resource::memory) + margin >=
+         limit(authenticated_sum, Resource::memory);
+}
+
+bool ClientBudget::has_much_unsent_output() {
+  const std::lock_guard lock(mutex_);
+  tally(authenticated_sum, false);
+  return pools_[authenticated_sum].unsent_bytes > options_.limits.memory / 32;
+}
+
 ClientBudgetStats ClientBudget::stats() const {
   const std::lock_guard lock(mutex_);
   ClientBudgetStats result{
@@ -873,7 +885,7 @@ void ClientBudget::evict(ClientAccount& account, Resource scarce) {
 
 void ClientBudget::record_refusal(const ClientAccount& account, Resource scarce) {
   ++refusals_[scarce];
-  log_shortage(account, scarce, "refused");
+  log_shortage(account, scarce, "delayed or refused");
 }
 
 void ClientBudget::log_shortage(const ClientAccount& account,
@@ -940,6 +952,7 @@ void ClientBudget::tally(Sum sum, bool force) {
   std::size_t accounts = 0;
   static_cast<budget_tree::Tally&>(pool) = {};
   pool.modest_memory = 0;
+  pool.unsent_bytes = 0;
   for (auto& [user_name, user] : pool.users) {
     static_cast<budget_tree::Tally&>(user) = {};
     for (auto& [address_name, address] : user.addresses) {
@@ -950,6 +963,9 @@ void ClientBudget::tally(Sum sum, bool force) {
           amounts.*resource_fields[counter] = account->held(static_cast<Resource>(counter));
         }
         add_child(address, amounts);
+        if (!account->is_gone()) {
+          pool.unsent_bytes += account->unsent_bytes_;
+        }
         if (amounts.memory <= modest_amounts.memory + amounts.watches * watch_bytes_typical) {
           pool.modest_memory += amounts.memory;
         }

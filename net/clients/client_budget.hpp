@@ -169,6 +169,7 @@ struct User : Tally {
 // All anonymous or all authenticated accounts.
 struct Pool : Tally {
   std::size_t modest_memory = 0;  // Held by the connections that hold little: the crowd.
+  std::size_t unsent_bytes = 0;
   std::map<std::string, User, std::less<>> users;
   std::chrono::steady_clock::time_point tally_expires_at{};
   // No eviction is attempted before this time, because the last attempt found no candidate.
@@ -280,6 +281,11 @@ class ClientAccount : public std::enable_shared_from_this<ClientAccount> {
   // are compared, but the budget's sum contains them only once.
   Charge charge_shared(std::size_t bytes);
 
+  // Records how much of the charged memory is output that waits for the client to read.
+  void set_unsent_bytes(std::size_t bytes) {
+    unsent_bytes_.store(bytes, std::memory_order_relaxed);
+  }
+
   // Returns true if memory is scarce and this connection is among the largest consumers. The
   // connection should then not be read or produce output, and should check again after each write
   // and every throttle_interval. Returns false for a moment every 100 ms, so that a connection that
@@ -325,6 +331,10 @@ class ClientAccount : public std::enable_shared_from_this<ClientAccount> {
 
   static constexpr std::chrono::milliseconds throttle_interval{20};
 
+  // How long a client may leave its output unread while holds_too_much_memory(), because other
+  // clients may be waiting for that memory.
+  static constexpr std::chrono::seconds contended_stall_timeout{5};
+
  private:
   friend class Charge;
   friend class ClientBudget;
@@ -346,6 +356,7 @@ class ClientAccount : public std::enable_shared_from_this<ClientAccount> {
   std::atomic<Trust> trust_;
   std::atomic<bool> is_evicted_ = false;
   std::atomic<int> socket_fd_ = -1;
+  std::atomic<std::size_t> unsent_bytes_ = 0;
   std::uint64_t user_id_ = 0;
   std::size_t failed_logins_ = 0;
   // The two lowest bits of each counter name the sum that contains it. A charge that is released on
@@ -401,6 +412,13 @@ class ClientBudget : public std::enable_shared_from_this<ClientBudget> {
 
   // Returns the memory usage in bytes from which new clients are refused.
   std::size_t admission_limit() const;
+
+  // Returns true if so little memory is left that one more large response may cause an eviction.
+  bool is_nearly_full() const;
+
+  // Returns true if waiting will release enough memory for a large response, because clients either
+  // read their unsent output or lose it. The memory of a request is released only by running it.
+  bool has_much_unsent_output();
 
   ClientBudgetStats stats() const;
 

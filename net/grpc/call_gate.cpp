@@ -8,6 +8,19 @@ namespace graftd::grpc {
 
 using http2::Wait;
 
+namespace {
+
+// Returns true if a large call may start although memory is scarce. Its response may take more
+// memory than its buffer releases.
+bool may_run_alone(net::ClientBudget& budget, std::size_t message_bytes) {
+  if (budget.stats().used.request_bytes >= message_bytes) {
+    return false;
+  }
+  return !budget.is_nearly_full() || !budget.has_much_unsent_output();
+}
+
+}  // namespace
+
 bool CallGate::try_reserve(http2::Connection& connection, std::int32_t id, std::size_t bytes) {
   net::ClientAccount& account = *connection.client().account();
   const bool is_throttled = connection.client().is_throttled();
@@ -68,7 +81,7 @@ bool CallGate::try_charge(net::ClientAccount& account,
   const bool is_large = message_bytes > net::small_request_bytes_max;
   const bool lacks_memory =
       is_large && !account.can_allocate(net::request_copies_max * message_bytes);
-  if (lacks_memory && account.budget().stats().used.request_bytes >= message_bytes) {
+  if (lacks_memory && !may_run_alone(account.budget(), message_bytes)) {
     return false;
   }
   net::Charge request = account.try_charge(net::Resource::requests);

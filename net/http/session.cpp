@@ -573,6 +573,8 @@ void Session::write() {
 
 void Session::write_async() {
   writer_.charge(*account_);
+  account_->set_unsent_bytes(boost::asio::buffer_size(writer_.unwritten()));
+  write_progress_at_ = SteadyClock::now();
   socket_.async_write_some(
       writer_.unwritten(),
       [self = shared_from_this()](boost::system::error_code write_error, std::size_t size) {
@@ -597,6 +599,7 @@ void Session::on_write(boost::system::error_code ec, std::size_t size) {
 
 void Session::on_written() {
   writer_.release();
+  account_->set_unsent_bytes(0);
   const SteadyClock::time_point now = SteadyClock::now();
   if (!is_streaming_) {
     const auto elapsed = now - request_start_.value_or(now);
@@ -698,6 +701,11 @@ void Session::check_deadline(SteadyClock::time_point now) {
     account_->set_idle(true);
   }
   if (stream_ && !reading_ && phase_ != Phase::writing && account_->is_abandoned()) {
+    return close();
+  }
+  const bool is_stalled = phase_ == Phase::writing &&
+                          now - write_progress_at_ > net::ClientAccount::contended_stall_timeout;
+  if (is_stalled && !writer_.unwritten().empty() && account_->holds_too_much_memory()) {
     return close();
   }
   if (now < deadline_) {

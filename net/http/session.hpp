@@ -131,6 +131,7 @@ class Session final : public ExchangeOwner, public std::enable_shared_from_this<
   SteadyClock::time_point request_deadline_;              // For receiving the whole request.
   std::optional<SteadyClock::time_point> request_start_;  // Start of the current request.
   SteadyClock::time_point transfer_start_;                // Of the current body or blocked write.
+  SteadyClock::time_point write_progress_at_;             // When the socket last accepted output.
   // The budget had no room for the connection, so it may make only a single priority request.
   bool is_over_limit_ = false;
   bool allows_http1_ = true;

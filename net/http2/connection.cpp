@@ -500,6 +500,7 @@ void Connection::update_account() {
   client_.charge(sizeof(Connection) + session_.allocated_bytes() + streams_.usage().memory +
                      header_.allocated_bytes() + unread_.capacity() + channel_.allocated_bytes(),
                  streams_.usage().shared);
+  client_.account()->set_unsent_bytes(streams_.usage().output + streams_.usage().shared);
   if (!is_closed_) {
     client_.update_state(streams_.empty());
   }
@@ -530,9 +531,8 @@ Duration Connection::stall_timeout() const {
   if (client_.is_anonymous()) {
     return limits_.anonymous_timeout;
   }
-  // Other clients may be waiting for the memory that this one holds.
   if (client_.account()->holds_too_much_memory()) {
-    return std::min<Duration>(limits_.stall_timeout, std::chrono::seconds(5));
+    return std::min<Duration>(limits_.stall_timeout, net::ClientAccount::contended_stall_timeout);
   }
   return limits_.stall_timeout;
 }

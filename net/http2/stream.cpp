@@ -41,6 +41,7 @@ void Stream::update_usage() {
   set_usage({.memory = own_bytes() + input_.allocated_bytes() + output,
              .shared = output_.shared_bytes(),
              .input = input_.size(),
+             .output = output,
              .unary_output = is_streaming() ? 0 : output,
              .authenticating = usage_.authenticating});
 }

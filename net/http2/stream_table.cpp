@@ -50,6 +50,7 @@ void StreamTable::replace_usage(const StreamUsage& previous, const StreamUsage& 
   usage_.memory += current.memory - previous.memory;
   usage_.shared += current.shared - previous.shared;
   usage_.input += current.input - previous.input;
+  usage_.output += current.output - previous.output;
   usage_.unary_output += current.unary_output - previous.unary_output;
   usage_.authenticating += current.authenticating - previous.authenticating;
 }

@@ -44,14 +44,16 @@ constexpr Duration memory_stall_max = std::chrono::seconds(65);
 // The most that is reserved for one page: a large value and the piece of it that is being sent.
 constexpr std::uint64_t page_reservation_max = 2 << 20;
 
-// Returns true if unanswered requests hold so much memory that waiting may release none, and one
-// more response still fits.
-bool is_blocked_by_requests(const net::ClientBudget& budget) {
+// Returns true if waiting would release no memory, or if unanswered requests hold much of it and
+// one more response still fits.
+bool is_blocked_by_requests(net::ClientBudget& budget) {
+  if (!budget.has_much_unsent_output()) {
+    return true;
+  }
   const net::ResourceAmounts used = budget.stats().used;
-  const std::size_t margin = budget.options().limits.memory / 16;
   const std::size_t held = used.requests * net::request_overhead_bytes_max +
                            used.request_bytes * net::request_copies_max;
-  return held > margin / 2 && used.memory + margin < budget.limits().memory;
+  return held > budget.options().limits.memory / 32 && !budget.is_nearly_full();
 }
 
 bool lacks_quorum(const kv::Response& response) {

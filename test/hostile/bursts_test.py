@@ -5,15 +5,17 @@ In each burst, the clients together need several times the member's memory for c
 
 import contextlib
 import json
+import socket
 import time
 from concurrent import futures
 
 import pytest
 
-from harness import Cluster
+from harness import Cluster, wait_until
+from harness.archive import read_metric
 from harness.gateway import b64
 from harness.grpc_client import GrpcConnection
-from harness.wire import DATA, DEFAULT_WINDOW, PUT, RANGE, TXN, WATCH, field, prefix_range, window_update
+from harness.wire import DATA, DEFAULT_WINDOW, PUT, RANGE, TXN, WATCH, field, http_request, prefix_range, window_update
 
 CLIENTS = 100
 VALUE = bytes(1_000_000)
@@ -97,3 +99,26 @@ def test_every_http_client_is_served_or_refused(node, name):
     with futures.ThreadPoolExecutor(CLIENTS) as pool:
         statuses = set(pool.map(lambda _: node.request(*HTTP_BURSTS[name], 120).status, range(CLIENTS)))
     assert statuses - {429} == {200}
+
+
+def freeze_grpc(port):
+    connection = SlowConnection(port)
+    connection.start(RANGE, field(1, b"v/000"))
+    connection.socket.sendall(connection.output)
+    return connection
+
+
+def freeze_http(port):
+    connection = socket.create_connection(("127.0.0.1", port))
+    connection.sendall(http_request("GET", "/v1/kv/v/000?timeout=1m", None, b""))
+    return connection
+
+
+@pytest.mark.parametrize("freeze", [freeze_grpc, freeze_http])
+def test_frozen_clients_delay_their_neighbors_only_briefly(node, freeze):
+    with GrpcConnection(node.http_port, timeout_s=30) as neighbor, contextlib.ExitStack() as stack:
+        for _ in range(CLIENTS):
+            stack.enter_context(freeze(node.http_port))
+        wait_until("full memory", lambda: read_metric(node.http_port, "graftd_client_memory_bytes") > 44 << 20)
+        for _ in range(3):
+            assert neighbor.call(RANGE, field(1, b"v/000"))

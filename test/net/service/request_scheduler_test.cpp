@@ -186,6 +186,7 @@ TEST_CASE_FIXTURE(SchedulerFixture, "reads wait for the responses of other clien
   for (net::Charge& charge : unsent) {
     const Account other = connect("ann");
     charge = other->charge(net::Resource::memory, other->budget().limits().memory / 800 * 7);
+    other->set_unsent_bytes(charge.amount());
   }
   read(connect("ann"), "large");
   read(connect("ann"), "large page", auth::RequestPurpose::next_page);
@@ -194,6 +195,15 @@ TEST_CASE_FIXTURE(SchedulerFixture, "reads wait for the responses of other clien
   unsent.clear();
   loop.run();
   CHECK(started == std::vector<std::string>{"large sort", "large page", "large"});
+}
+
+TEST_CASE_FIXTURE(SchedulerFixture, "reads run one at a time if waiting would release no memory") {
+  const Account ann = connect("ann");
+  const net::Charge parsed_requests =
+      ann->charge(net::Resource::memory, ann->budget().limits().memory / 32 * 31);
+  read(ann, "large first");
+  read(ann, "large second");
+  CHECK(started == std::vector<std::string>{"large first"});
 }
 
 TEST_CASE_FIXTURE(SchedulerFixture, "a burst of writes outlasts a pause of slow disks") {
@@ -260,6 +270,7 @@ TEST_CASE_FIXTURE(SchedulerFixture, "a client that does not read its responses h
   const Account ann = connect("ann");
   net::Charge unread =
       ann->charge(net::Resource::memory, ann->budget().options().limits.memory / 8 * 7);
+  ann->set_unsent_bytes(unread.amount());
   read(ann, "large of ann");
   read(connect("bob"), "large of bob");
   loop.run_one();
