@@ -20,12 +20,11 @@ class SnapshotHandler final : public StreamHandler<pb::SnapshotRequest, pb::Snap
     if (backup_ != nullptr) {
       return;  // The method has one request; any others are ignored.
     }
-    // The backup can outlive this handler while a read is pending, so it shares the context.
-    const auto submit =
-        [shared_context = context().shared_from_this()](
-            kv::Request request, Duration timeout, ServiceContext::ResponseCallback done) {
-          shared_context->submit(std::move(request), std::move(done), timeout);
-        };
+    // Only its pending request keeps the backup alive after this handler, so it ends with the call.
+    const auto submit = if_alive(
+        [this](kv::Request request, Duration timeout, ServiceContext::ResponseCallback done) {
+          context().submit(std::move(request), std::move(done), timeout);
+        });
     const WallInstant now = context().auth_context()->authorizer().wall_now();
     backup_ = std::make_shared<service::BackupStream>(submit, now.time_since_epoch().count());
     backup_->start(if_alive([this](const replica::ClientResponse* failure) {

@@ -35,6 +35,12 @@ std::counting_semaphore<>& turns() {
   return available;
 }
 
+// A backup has no timer. It waits by watching an empty key range, which the replica responds to
+// when the timeout expires.
+kv::WatchRequest waiting_request() {
+  return {.range = {.from = "", .to = ""}, .start_revision = {json_safe_limit}};
+}
+
 replica::ClientResponse unavailable(std::string message) {
   return {.body = kv::Error{kv::ErrorCode::unavailable, std::move(message)}};
 }
@@ -52,7 +58,14 @@ void BackupStream::start(StartCallback done) {
   if (!has_turn_) {
     ++retries_;
     if (retries_ <= retries_max) {
-      return after(retry_delay, [self = shared_from_this(), done] { self->start(done); });
+      return submit_(waiting_request(),
+                     retry_delay,
+                     [self = shared_from_this(), done](const replica::ClientResponse& result) {
+                       if (std::holds_alternative<kv::Error>(result.body)) {
+                         return done(&result);
+                       }
+                       self->start(done);
+                     });
     }
     const replica::ClientResponse failure =
         unavailable("this member is sending two other backups; try again later");
@@ -213,12 +226,10 @@ void BackupStream::deliver(const ChunkCallback& on_chunk) {
   on_chunk(std::move(chunk));
 }
 
-// This class has no timer. It waits by watching an empty key range, which the replica responds to
-// when the timeout expires.
 void BackupStream::after(Duration delay, std::function<void()> action) {
-  submit_(kv::WatchRequest{.range = {.from = "", .to = ""}, .start_revision = {json_safe_limit}},
-          delay,
-          [action = std::move(action)](const replica::ClientResponse&) { action(); });
+  submit_(waiting_request(), delay, [action = std::move(action)](const replica::ClientResponse&) {
+    action();
+  });
 }
 
 kv::Request BackupStream::next_request() const {

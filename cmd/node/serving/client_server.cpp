@@ -510,6 +510,11 @@ void HttpRouter::start_backup(const AuthContextPtr& auth_context,
   const auto submit = [this, auth_context, account](kv::Request backup_request,
                                                     Duration timeout,
                                                     InFlightRequests::ResponseCallback done) {
+    if (account->is_abandoned()) {
+      return authorizer_.post([done = std::move(done)] {
+        done({.body = kv::Error{kv::ErrorCode::unavailable, "the client has disconnected"}});
+      });
+    }
     auth_context->authorize_and_send(std::move(backup_request),
                                      callbacks_.now() + timeout,
                                      {.op_id = {}, .account = account},
