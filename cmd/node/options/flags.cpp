@@ -233,7 +233,7 @@ std::vector<Row> general_rows(Flags& flags, Options& options) {
        size(options.client_memory_bytes, client_memory_min, 1024 * gibibyte),
        "most memory for all client connections, requests, watches and unsent responses; at the "
        "limit, the largest consumer is slowed or disconnected (default: what the store leaves "
-       "free, and at most 1536MiB without a memory limit)",
+       "free, and at most 1792MiB without a memory limit)",
        by_variable,
        Setting::client_memory},
       {"quota-bytes",

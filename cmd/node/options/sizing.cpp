@@ -21,8 +21,8 @@ constexpr std::uint64_t store_percent = 175;
 // No quota refuses a delete. Deleting a store of tiny keys peaks at 2.2 times its size.
 constexpr std::uint64_t deleted_store_percent = 235;
 
-// Enough to admit 16,384 TLS connections with a watch each.
-constexpr std::uint64_t shared_client_memory_max = 1536 * one_mib;
+// Enough to admit 16,384 TLS connections with a client certificate and a watch each.
+constexpr std::uint64_t shared_client_memory_max = 1792 * one_mib;
 
 // Returns the size that the Raft log can reach, under sustained writes or while it is kept for a
 // follower that receives a snapshot.

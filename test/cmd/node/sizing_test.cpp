@@ -89,7 +89,7 @@ TEST_CASE("without a memory limit, clients leave the machine to its other tenant
   Options options = options_for_memory(std::uint64_t{17} << 30);
   options.memory_limit.is_shared = true;
   scale_defaults_to_memory(options);
-  CHECK(guaranteed_client_memory(options) + spare_client_memory(options, 0) == 1536 << 20);
+  CHECK(guaranteed_client_memory(options) + spare_client_memory(options, 0) == 1792 << 20);
 }
 
 TEST_CASE("a large machine keeps the usual defaults") {
