@@ -74,7 +74,8 @@ TEST_CASE("S4: a follower receives one snapshot and then the entries written dur
   run_lines(interpreter,
             "option snapshot_chunk_bytes_max 1\noption quota_bytes 100000\ncluster n0 n1 n2\ntick "
             "n0\nstabilize n0 n1");
-  for (int i = 0; i < 40; ++i) {
+  // This exceeds the log that the leader keeps for an absent follower.
+  for (int i = 0; i < 110; ++i) {
     run_lines(interpreter, writes(1000) + "quiet stabilize n0 n1");
   }
   run_lines(interpreter, "up n0 n2");
