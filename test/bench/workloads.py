@@ -3,17 +3,14 @@
 A workload is a function that takes a Run and yields (measurement, result) for each of its rows.
 """
 
-import concurrent.futures
 import dataclasses
 import functools
 import json
-import math
 import os
-import re
 import subprocess
 import time
 
-from bench import capacity
+from bench import capacity, cpu, floor
 from bench.clusters import START_TIMEOUT_S, drop_page_cache, wait_for_reads
 from harness import http_addresses, objects
 from harness.objects import GIB, MIB
@@ -25,7 +22,7 @@ HISTORY_CHANGES_PER_GIB = 300_000
 RESUMED_WATCHES = 2000
 MANY_KEYS = 2_000_000
 LOAD_TIMEOUT_S = 3600
-ETCD_APPLY_FUNCTION = r"EtcdServer\)\.applyAll$"
+THREE_THREADS = {"GRAFTD_HTTP_THREADS": "3", "ETCD_ENABLE_PPROF": "true"}
 
 
 class Run:
@@ -84,31 +81,8 @@ def update(run):
 
 
 def raft_thread(run):
-    measure = etcd_apply_loop_s if run.cluster.name == "etcd" else graftd_raft_thread_s
-    cpu_s, report = measure(run, run.cluster.leader())
-    yield "Raft thread or etcd's apply loop, CPU time per update (µs)", cpu_s / report["count"] * 1e6
-
-
-def graftd_raft_thread_s(run, leader):
-    """Runs the updates, and returns the CPU time of the leader's Raft thread and the report."""
-    before = leader.cpu_s(only_main_thread=True)
-    report = run_updates(run)
-    return leader.cpu_s(only_main_thread=True) - before, report
-
-
-def etcd_apply_loop_s(run, leader):
-    """Like graftd_raft_thread_s(). The apply loop is a goroutine, so only etcd's profiler can time it."""
-    cluster = run.cluster
-    url = f"/debug/pprof/profile?seconds={math.ceil(run.options.seconds) + 2}"
-    path = os.path.join(cluster.directory, "profile")
-    with concurrent.futures.ThreadPoolExecutor(1) as pool, open(path, "wb") as file:
-        response = pool.submit(leader.request, "GET", url, timeout=LOAD_TIMEOUT_S)
-        time.sleep(0.5)  # The profiler does not confirm that it has started.
-        report = run_updates(run)
-        file.write(response.result().body)
-    summary = subprocess.check_output(["go", "tool", "pprof", "-top", "-unit=ms", "-nodefraction=0",
-                                       "-symbolize=none", f"-focus={ETCD_APPLY_FUNCTION}", path], text=True)
-    return float(re.search(r"accounting for ([\d.]+)", summary)[1]) / 1000, report
+    cpu_us = cpu.serial_cpu_us(run, lambda: run_updates(run), [cpu.ETCD_APPLY_LOOP])
+    yield "Raft thread or etcd's apply loop, CPU time per update (µs)", cpu_us
 
 
 def large_put(run):
@@ -217,7 +191,13 @@ SCENARIOS = [
     Scenario({"fan-out": fan_out}),
     Scenario({"resume": resume}, is_repeated=False),
     Scenario({"update": update}),
-    Scenario({"raft-thread": raft_thread}, variables={"GRAFTD_HTTP_THREADS": "3", "ETCD_ENABLE_PPROF": "true"}),
+    Scenario({"raft-thread": raft_thread}, variables=THREE_THREADS),
+    Scenario({"serial-cpu": cpu.serial}, variables=THREE_THREADS, tls="none"),
+    Scenario({"total-cpu": functools.partial(cpu.total, threads="default threads")}, tls="none"),
+    Scenario({"threaded-cpu": functools.partial(cpu.total, threads="3 HTTP threads")},
+             variables=THREE_THREADS, tls="none"),
+    Scenario({"scans": cpu.scans}, variables=THREE_THREADS, tls="none"),
+    Scenario({"lone-write": floor.lone_write}, variables=THREE_THREADS, tls="none"),
     Scenario({"large-put": large_put}),
     Scenario({"small": small_requests}),
     Scenario({"distant": distant}, distance_ms=DISTANCE_MS),
