@@ -349,6 +349,7 @@ replica::Callbacks RunningNode::replica_callbacks() {
           },
       .on_applied =
           [this] {
+            peers_.flush();
             auth_.refresh();
             publish_service();
           },

@@ -31,8 +31,8 @@ struct Callbacks {
   std::function<void()> schedule_flush;
   // Requests a call of Loop::tick() at the given time. Replaces the previous request.
   std::function<void(Instant)> schedule_tick;
-  // Runs in each flush before responses are delivered, so that the owner can react to newly applied
-  // entries first. It also runs if no entry was applied.
+  // Runs in each flush after messages are sent and before responses are delivered, so that the
+  // owner can react to newly applied entries first. It also runs if no entry was applied.
   std::function<void()> on_applied = [] {};
   // Starts to load values in the background. When that ends, the owner must pass ValuesLoaded to
   // Loop::step(). Any number of loads may be in flight.

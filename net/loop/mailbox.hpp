@@ -2,8 +2,10 @@
 
 #include <boost/asio/io_context.hpp>
 
+#include <cstddef>
 #include <functional>
 #include <mutex>
+#include <span>
 #include <vector>
 
 namespace graftd::net {
@@ -25,6 +27,9 @@ class Mailbox {
   // Queues `task` to run later on the mailbox's event loop. Thread-safe.
   void post(Task task);
 
+  // Like post() for each of `tasks`, from which it moves.
+  void post_all(std::span<Task> tasks);
+
  private:
   void run_pending();
 
@@ -32,6 +37,35 @@ class Mailbox {
   std::mutex mutex_;
   std::vector<Task> pending_;
   std::vector<Task> spare_;  // An empty vector kept for reuse. Owner's thread only.
+};
+
+// Collects the tasks of one thread for a Mailbox, and passes them on together once that thread has
+// run the handlers that are ready, or has collected tasks_max. Otherwise the receiver would wake up
+// for the first task of a burst, and handle the burst in many small batches. Tasks that are posted
+// to the Mailbox directly may overtake these.
+//
+// Use it only on the sender's thread. It must not be destroyed while the sender's io_context can
+// still run handlers.
+class Outbox {
+ public:
+  static constexpr std::size_t tasks_max = 64;
+
+  // Both arguments must outlive this object.
+  Outbox(boost::asio::io_context& sender, Mailbox& receiver)
+      : sender_(sender), receiver_(receiver) {}
+
+  Outbox(const Outbox&) = delete;
+  Outbox& operator=(const Outbox&) = delete;
+
+  void post(Mailbox::Task task);
+
+  // Passes the collected tasks on now. Call it before waiting for one of them.
+  void flush();
+
+ private:
+  boost::asio::io_context& sender_;
+  Mailbox& receiver_;
+  std::vector<Mailbox::Task> tasks_;
 };
 
 }  // namespace graftd::net

@@ -28,7 +28,8 @@ NetworkThread::NetworkThread(boost::asio::io_context& owner_loop,
       queue_bytes_max_(limits.queue_bytes_max),
       has_thread_(has_thread),
       peer_incarnations_(std::move(peer_incarnations)),
-      to_owner_(owner_loop),
+      owner_mailbox_(owner_loop),
+      to_network_(owner_loop, network_mailbox_),
       network_(has_thread ? loop_ : owner_loop,
                std::move(identity),
                limits,
@@ -111,7 +112,7 @@ Callbacks NetworkThread::make_network_callbacks() {
   };
   result.on_query = [this](const Query& query, const QueryResponder& respond) {
     const QueryResponder relayed = [this, respond](std::string_view body) {
-      to_network_.post([respond, text = std::string(body)] { respond(text); });
+      network_mailbox_.post([respond, text = std::string(body)] { respond(text); });
     };
     offer_to_owner(query.body.size(),
                    [this, query, relayed] { callbacks_.on_query(query, relayed); });
@@ -121,7 +122,8 @@ Callbacks NetworkThread::make_network_callbacks() {
 
 void NetworkThread::run_on_network(net::Mailbox::Task task) {
   if (has_thread_) {
-    to_network_.post(std::move(task));
+    flush();
+    network_mailbox_.post(std::move(task));
   } else {
     task();
   }

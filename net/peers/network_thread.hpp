@@ -41,8 +41,12 @@ class NetworkThread {
   NetworkThread(const NetworkThread&) = delete;
   NetworkThread& operator=(const NetworkThread&) = delete;
 
-  // Like Network::send(). Does not wait for the network's thread.
+  // Like Network::send(). Does not wait for the network's thread, which gets the message with the
+  // next flush(), or else once the owner's loop has run the handlers that are ready.
   void send(raft::Message message);
+
+  // Passes the messages that were sent so far to the network's thread.
+  void flush() { to_network_.flush(); }
 
   // Replaces the incarnations that handshakes report to the peers.
   void set_peer_incarnations(raft::PeerIncarnations incarnations);
@@ -75,8 +79,10 @@ class NetworkThread {
   bool is_closed_ = false;
   raft::PeerIncarnations peer_incarnations_;  // Belongs to the network's thread.
   boost::asio::io_context loop_{1};           // Unused without a thread, as are the mailboxes.
-  net::Mailbox to_owner_;
-  net::Mailbox to_network_{loop_};
+  net::Mailbox owner_mailbox_;
+  net::Mailbox network_mailbox_{loop_};
+  net::Outbox to_owner_{loop_, owner_mailbox_};
+  net::Outbox to_network_;
   std::atomic<std::size_t> bytes_to_owner_ = 0;
   std::atomic<std::size_t> bytes_to_network_ = 0;
   Network network_;

@@ -73,7 +73,7 @@ bool is_scheduled(const kv::Request& request) {
   return replica::traits_of(request).queuing != replica::Queuing::unqueued;
 }
 
-void deliver_response(net::Mailbox* responses,
+void deliver_response(net::Outbox* responses,
                       auth::ResponseCallback&& done,
                       const replica::ClientResponse& response) {
   if (responses == nullptr) {

@@ -63,7 +63,7 @@ class RequestScheduler {
     auth::RequestOrigin origin;
     auth::ResponseCallback done;
     // Runs `done` on the client's thread. Null if that is the replica's thread.
-    net::Mailbox* responses = nullptr;
+    net::Outbox* responses = nullptr;
   };
 
   // `loop` is the replica's event loop, and `mailbox` runs tasks on it. Both must outlive this

@@ -554,12 +554,20 @@ void HttpRouter::start_watch(const AuthContextPtr& auth_context,
       });
 }
 
-// The state of one thread that serves connections. `responses` runs tasks on that thread.
+// The state of one thread that serves connections. `mailbox` runs tasks on that thread.
 struct ClientServer::WorkerContext {
-  explicit WorkerContext(asio::io_context& loop) : io_context(loop), responses(loop) {}
+  WorkerContext(asio::io_context& worker_loop,
+                asio::io_context& replica_loop,
+                net::Mailbox& replica_mailbox)
+      : io_context(worker_loop),
+        mailbox(worker_loop),
+        requests(worker_loop, replica_mailbox),
+        responses(replica_loop, mailbox) {}
 
   asio::io_context& io_context;
-  net::Mailbox responses;
+  net::Mailbox mailbox;
+  net::Outbox requests;
+  net::Outbox responses;  // Belongs to the replica's thread.
   std::optional<HttpRouter> router;
 };
 
@@ -595,7 +603,7 @@ ClientServer::ClientServer(asio::io_context& loop,
           [&](asio::io_context& worker_loop) { return add_worker(loop, worker_loop, options); }) {
   auth_service_.set_change_callback([this] {
     for (const auto& worker : workers_) {
-      worker->responses.post(
+      worker->mailbox.post(
           [&authorizer = worker->router->authorizer()] { authorizer.reauthorize_streams(); });
     }
   });
@@ -607,8 +615,7 @@ ClientServer::ClientServer(asio::io_context& loop,
   });
   auth_service_.set_tick_callback([this] {
     for (const auto& worker : workers_) {
-      worker->responses.post(
-          [&authorizer = worker->router->authorizer()] { authorizer.on_tick(); });
+      worker->mailbox.post([&authorizer = worker->router->authorizer()] { authorizer.on_tick(); });
     }
   });
   server_pool_.on_http2(
@@ -671,7 +678,7 @@ std::vector<grpc::MethodStats> ClientServer::call_stats() const {
 void ClientServer::publish(Service service) {
   const Service previous = callbacks_.member->service.exchange(service);
   for (const auto& worker : workers_) {
-    worker->responses.post(
+    worker->mailbox.post(
         [etcd = worker->router->etcd(), service] { etcd->on_service_change(service); });
   }
   if (service.connections() != previous.connections()) {
@@ -682,7 +689,7 @@ void ClientServer::publish(Service service) {
 void ClientServer::on_tick(Instant now, bool is_disturbed) {
   budget_->activity().on_tick(now, is_disturbed);
   for (const auto& worker : workers_) {
-    worker->responses.post([etcd = worker->router->etcd(), budget = budget_] {
+    worker->mailbox.post([etcd = worker->router->etcd(), budget = budget_] {
       etcd->watch_feed()->report_watches(budget->activity());
     });
   }
@@ -710,38 +717,38 @@ ClientServer::~ClientServer() { auth_service_.hash_queue().stop(); }
 http::Handler ClientServer::add_worker(asio::io_context& loop,
                                        asio::io_context& worker_loop,
                                        const Options& options) {
-  WorkerContext& worker = *workers_.emplace_back(std::make_unique<WorkerContext>(worker_loop));
-  HttpCallbacks callbacks =
-      make_worker_callbacks(&worker_loop == &loop ? nullptr : &worker.responses);
+  WorkerContext& worker =
+      *workers_.emplace_back(std::make_unique<WorkerContext>(worker_loop, loop, requests_));
+  HttpCallbacks callbacks = make_worker_callbacks(&worker_loop == &loop ? nullptr : &worker);
   callbacks.call_at = [&worker_loop](Instant time, std::function<void()> task) {
     const auto timer = std::make_shared<asio::steady_timer>(
         worker_loop, std::chrono::steady_clock::time_point(time.time_since_epoch()));
     timer->async_wait(
         [timer, task = std::move(task)](boost::system::error_code /*error*/) { task(); });
   };
-  worker.router.emplace(options, std::move(callbacks), auth_service_, worker.responses);
+  worker.router.emplace(options, std::move(callbacks), auth_service_, worker.mailbox);
   return [&worker](http::Request&& request, http::Responder&& respond) {
     worker.router->handle(std::move(request), std::move(respond));
   };
 }
 
-// Requests travel to the event loop through requests_, and responses return through `responses`,
-// which is null for the loop itself. A worker is woken once for all responses of one iteration.
-HttpCallbacks ClientServer::make_worker_callbacks(net::Mailbox* responses) {
+// `worker` is null for the replica's own thread, whose requests and responses need no Outbox.
+HttpCallbacks ClientServer::make_worker_callbacks(WorkerContext* worker) {
+  net::Outbox* const responses = worker != nullptr ? &worker->responses : nullptr;
   HttpCallbacks callbacks = callbacks_;
-  callbacks.send_to_replica = [this, responses](kv::Request&& request,
-                                                Instant deadline,
-                                                auth::RequestOrigin&& origin,
-                                                InFlightRequests::ResponseCallback&& done) {
+  callbacks.send_to_replica = [this, worker, responses](kv::Request&& request,
+                                                        Instant deadline,
+                                                        auth::RequestOrigin&& origin,
+                                                        InFlightRequests::ResponseCallback&& done) {
     service::RequestScheduler::Call call{
         std::move(request), deadline, std::move(origin), std::move(done), responses};
-    if (responses == nullptr) {
+    if (worker == nullptr) {
       return scheduler_.schedule(std::move(call));
     }
-    requests_.post(
+    worker->requests.post(
         [this, call = std::move(call)]() mutable { scheduler_.schedule(std::move(call)); });
   };
-  if (responses == nullptr) {
+  if (worker == nullptr) {
     return callbacks;
   }
   const auto make_cross_thread_responder = [responses](http::Responder respond) -> http::Responder {

@@ -263,7 +263,7 @@ class ClientServer {
   make_grpc_handler(boost::asio::io_context& worker_loop);
   void listen_for_monitoring(boost::asio::io_context& loop, const Options& options);
   HttpRouter& router_of(const boost::asio::io_context& worker_loop);
-  HttpCallbacks make_worker_callbacks(net::Mailbox* responses);
+  HttpCallbacks make_worker_callbacks(WorkerContext* worker);
 
   ClientPorts& ports_;
   HttpCallbacks callbacks_;

@@ -22,7 +22,8 @@
 #include <utility>
 #include <vector>
 
-// Tests the multi-threaded ServerPool, and its helpers net::Mailbox and OperationMemory.
+// Tests the multi-threaded ServerPool, and its helpers net::Mailbox, net::Outbox and
+// OperationMemory.
 
 using namespace graftd::http;
 using namespace graftd;
@@ -295,6 +296,35 @@ TEST_CASE("a mailbox runs tasks that its own tasks post") {
     owner.run_on_loop([] {});
   }
   CHECK(steps == 1);
+}
+
+TEST_CASE("an outbox passes its tasks on together and in order") {
+  asio::io_context sender;
+  asio::io_context receiver;
+  const auto work = asio::make_work_guard(receiver);
+  net::Mailbox mailbox(receiver);
+  net::Outbox outbox(sender, mailbox);
+  std::string order;
+
+  outbox.post([&] { order += 'a'; });
+  outbox.post([&] { order += 'b'; });
+  CHECK(receiver.poll() == 0);
+
+  SUBCASE("when the sender has run its ready handlers") { sender.poll(); }
+  SUBCASE("when it is flushed") { outbox.flush(); }
+  SUBCASE("when it is full") {
+    for (std::size_t tasks = 2; tasks < net::Outbox::tasks_max; ++tasks) {
+      outbox.post([] {});
+    }
+  }
+  CHECK(receiver.poll() == 1);
+  CHECK(order == "ab");
+
+  outbox.post([&] { order += 'c'; });
+  sender.restart();
+  sender.poll();
+  CHECK(receiver.poll() == 1);
+  CHECK(order == "abc");
 }
 
 TEST_CASE("OperationMemory serves one small allocation at a time and otherwise uses the heap") {

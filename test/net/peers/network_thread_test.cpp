@@ -75,6 +75,7 @@ TEST_CASE_FIXTURE(NetworkThreadFixture, "a network thread passes messages in ord
                    .term = {7},
                    .body = raft::AppendRequest{}});
   }
+  threaded.flush();
   send_from_other(1000);
   CHECK(run_until(loop, [&] { return received.size() == 1000; }));
   CHECK(run_until(other_loop, [&] { return other.received.size() == 1000; }));

@@ -30,7 +30,7 @@ class SchedulerFixture {
   void read(const Account& account,
             const std::string& key,
             auth::RequestPurpose purpose = auth::RequestPurpose::ordinary,
-            net::Mailbox* responses = nullptr) {
+            net::Outbox* responses = nullptr) {
     scheduler_.schedule(
         {key.starts_with("large scan")
              ? kv::Request(kv::RangeRequest{.range = kv::prefix_range(key)})
@@ -242,7 +242,8 @@ TEST_CASE_FIXTURE(SchedulerFixture, "a user's scans delay neither other requests
 
 TEST_CASE_FIXTURE(SchedulerFixture, "a large response keeps its place until its thread is done") {
   boost::asio::io_context worker_loop;
-  net::Mailbox responses(worker_loop);
+  net::Mailbox mailbox(worker_loop);
+  net::Outbox responses(loop, mailbox);
   const Account ann = connect("ann");
   for (int i = 0; i < 3; ++i) {
     read(ann, "large", auth::RequestPurpose::ordinary, &responses);
