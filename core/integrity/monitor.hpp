@@ -98,8 +98,8 @@ class Monitor {
 
   // Reports that all of the memory and the files has been verified since `started_at`.
   void on_scrubbed(raft::StepContext& ctx, WallInstant started_at);
-  // Call it after every input, and no later than deadline(). `has_alarm` means that CORRUPT is
-  // active.
+  // Call it in every pass of the replica, and no later than deadline(). `has_alarm` means that
+  // CORRUPT is active.
   void advance(raft::StepContext& ctx, bool has_alarm);
 
   // ---- Decisions ----

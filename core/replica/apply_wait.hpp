@@ -11,7 +11,7 @@ namespace graftd::replica {
 // one that was committed when the previous one had been applied.
 class ApplyWait {
  public:
-  // Call it after each step.
+  // Call it in every pass of the replica.
   void update(Instant now, Index commit, Index applied) {
     if (applied >= commit) {
       sample_.reset();

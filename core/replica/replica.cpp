@@ -67,6 +67,16 @@ kv::WatchResponse without_progress(const kv::WatchRequest& request) {
            .resume_at = request.resume_at}};
 }
 
+// Returns true if `input` only carries a request of a client, or the response to one.
+bool is_client_traffic(const Input& input) {
+  if (const auto* received = std::get_if<raft::ReceivedMessage>(&input)) {
+    return std::holds_alternative<raft::ForwardRequest>(received->message.body) ||
+           std::holds_alternative<raft::ForwardReply>(received->message.body) ||
+           std::holds_alternative<raft::ReadIndexRequest>(received->message.body);
+  }
+  return std::holds_alternative<ClientRequest>(input);
+}
+
 // How long a read runs beyond its deadline before it asks again whether its client waits.
 constexpr Duration read_extension = std::chrono::milliseconds(100);
 
@@ -88,6 +98,9 @@ class Replica::Impl {
 
   void step(StepContext& ctx, Input& input);
   Instant deadline() const;
+
+  bool needs_batch_end() const { return has_postponed_work_ || raft_.needs_batch_end(); }
+
   kv::StatusResponse status(Instant now) const;
 
   const raft::Raft& raft() const { return raft_; }
@@ -170,7 +183,8 @@ class Replica::Impl {
   void start_watch(StepContext& ctx, PendingId pending_id, const kv::WatchRequest& request);
   void respond_to_watches(StepContext& ctx, std::vector<WatchHub::Result> results);
 
-  // The work that follows every input.
+  // The work that follows the inputs.
+  bool may_postpone_work(const Input& input) const;
   void advance(StepContext& ctx, bool is_tick);
   // Returns the index up to which entries can be applied now.
   Index last_applicable() const;
@@ -235,6 +249,7 @@ class Replica::Impl {
   bool has_caught_up_ = false;            // It has recovered, or is_caught_up() has been true.
   std::optional<Index> recovery_target_;  // The lowest index_to_recover() so far.
   bool has_recovered_ = false;
+  bool has_postponed_work_ = false;               // A request has arrived since the last advance().
   bool has_held_requests_ = false;                // A request is queued because of must_hold().
   std::map<NodeId, Incarnation> clock_warnings_;  // The last incarnation logged for each peer.
 
@@ -319,9 +334,12 @@ void Replica::Impl::step(StepContext& ctx, Input& input) {
           [&](ExternalEvent& external) { on_external_event(ctx, std::move(external.body)); },
       },
       input);
-  advance(ctx, std::holds_alternative<Tick>(input));
-  update_service(ctx);
-  check_invariants(ctx.now.mono);
+  has_postponed_work_ = may_postpone_work(input);
+  if (!has_postponed_work_) {
+    advance(ctx, std::holds_alternative<Tick>(input));
+    update_service(ctx);
+    check_invariants(ctx.now.mono);
+  }
   if (options_.is_trace_automatic && recorder_.is_full_trace()) {
     limit_automatic_trace(ctx, earlier_events);
   }
@@ -1017,7 +1035,14 @@ void Replica::Impl::respond_to_watches(StepContext& ctx, std::vector<WatchHub::R
   }
 }
 
-// ---- The work that follows every input ----
+// ---- The work that follows the inputs ----
+
+// The requests of a batch share one advance(), unless the next request must see what this one has
+// revealed: another leader, newly committed entries or damage.
+bool Replica::Impl::may_postpone_work(const Input& input) const {
+  return is_client_traffic(input) && leader_.current_view() == leader_.view() &&
+         raft_.commit_index() == sliced_commit_index_ && state_.store().memory_damage().empty();
+}
 
 // The order matters. Everything runs after committed entries are applied, watches read the history
 // before the compactor frees it, and requests time out only after their last chance to complete.
@@ -1303,7 +1328,7 @@ void Replica::Impl::expire_requests(StepContext& ctx) {
   }
 }
 
-// These hold between steps, and each involves several components.
+// These hold after each advance(), and each involves several components.
 void Replica::Impl::check_invariants(Instant now) const {
   const Index applied = state_.index();
   ensure(applied <= raft_.commit_index(), "only committed entries are applied");
@@ -1337,7 +1362,7 @@ void Replica::step(Timestamps now, Input&& input, Effects& out) {
   impl_->step(ctx, input);
 }
 
-bool Replica::needs_batch_end() const { return impl_->raft().needs_batch_end(); }
+bool Replica::needs_batch_end() const { return impl_->needs_batch_end(); }
 
 Instant Replica::deadline() const { return impl_->deadline(); }
 

@@ -17,7 +17,8 @@
 // Design. Replica::step() takes one input and appends effects (disk writes, messages, responses and
 // events), which Loop (replica_loop.hpp) executes in a safe order. A coordinator in replica.cpp
 // routes the input to a component, and then applies committed entries and runs the components'
-// pending work (Replica::Impl::advance() defines the order). The components are:
+// pending work (Replica::Impl::advance() defines the order). That *pass* follows every input,
+// except that the client requests of a batch share one. The components are:
 //
 //   AppliedState          the store and the client sessions; applies committed entries
 //   PendingRequests       the requests without a response, and what each is waiting for
@@ -97,8 +98,8 @@ class Replica {
 
   // Returns the time by which step() must be called with a Tick. Any step can change it.
   Instant deadline() const;
-  // Returns true if proposals or reads are waiting to be sent to the peers. The caller should then
-  // pass BatchEnd to step() as soon as no other input is ready.
+  // Returns true if proposals or reads are waiting to be sent to the peers, or requests for their
+  // pass. The caller must then call step() with BatchEnd as soon as no other input is ready.
   bool needs_batch_end() const;
 
   // Returns the current cluster configuration, which may be uncommitted. It is empty if this server

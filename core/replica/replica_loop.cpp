@@ -189,7 +189,8 @@ void Loop::tick() {
 
 // Effects that do not depend on this server's disk are executed even while a write is in flight.
 void Loop::flush() {
-  if (replica_.needs_batch_end()) {
+  // The pending work that runs with the first BatchEnd may propose entries, which the second sends.
+  for (int round = 0; round < 2 && replica_.needs_batch_end(); ++round) {
     step(BatchEnd{});
   }
   flush_due_ = false;

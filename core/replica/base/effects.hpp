@@ -94,7 +94,8 @@ struct DuplicatePeer {
 };
 
 // The input that ends a batch, after all inputs that were ready have been processed. The leader
-// then sends the batch's proposals and read confirmations to its peers together.
+// then sends the batch's proposals and read confirmations to its peers together, and the replica
+// runs the work that its requests have left pending.
 struct BatchEnd {};
 
 // The input that records an event from outside the replica, such as a log line, so that it is

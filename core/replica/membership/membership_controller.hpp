@@ -13,8 +13,8 @@ namespace graftd::replica {
 // Executes joins, member changes and leadership transfers on the leader.
 //
 // Raft allows one configuration change at a time (thesis §4.1), and a change may have to wait for a
-// server to respond or catch up. Each waiting request is therefore checked again in every step,
-// until it can be proposed or answered. All progress is kept in the request's phase.
+// server to respond or catch up. Each waiting request is therefore checked again in every pass of
+// the replica, until it can be proposed or answered. All progress is kept in the request's phase.
 class MembershipController {
  public:
   // Keeps references to all arguments, which must outlive this object.
@@ -40,7 +40,7 @@ class MembershipController {
 
   // Proposes or answers each waiting membership request that is ready, and completes finished
   // leadership transfers. A change that would leave the cluster without a responsive quorum is
-  // rejected. Call it after every input.
+  // rejected. Call it in every pass of the replica.
   void advance(StepContext& ctx);
 
   // Returns the current members. Only the leader knows the reachability and lag of the others.

@@ -29,8 +29,8 @@ class TxnResultReader {
   // Returns true if advance() has more work to do.
   bool has_work() const { return has_work_; }
 
-  // Returns the oldest revision that a pending transaction may read. Call it in every step before
-  // compacted history is freed.
+  // Returns the oldest revision that a pending transaction may read. Call it in every pass of the
+  // replica before compacted history is freed.
   Revision oldest_pinned();
 
  private:

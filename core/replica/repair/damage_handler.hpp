@@ -50,8 +50,8 @@ class DamageHandler {
   // See Replica::scrub().
   bool scrub(std::uint64_t bytes);
 
-  // Also advances the fetcher and the monitor. Call it after every input, and no later than
-  // deadline().
+  // Also advances the fetcher and the monitor. Call it in every pass of the replica, and no later
+  // than deadline().
   void advance(StepContext& ctx);
   Instant deadline() const;
 

@@ -29,7 +29,8 @@ class StateRewriter {
         disk_(disk),
         snapshots_(snapshots) {}
 
-  // Writes the next chunk if the file is damaged. Call it, or else cancel(), after every input.
+  // Writes the next chunk if the file is damaged. Call it, or else cancel(), in every pass of the
+  // replica.
   void advance(StepContext& ctx);
 
   // Gives up the current attempt, if there is one.

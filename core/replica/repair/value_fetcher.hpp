@@ -63,11 +63,11 @@ class ValueFetcher {
   // Forgets the values of the old state.
   void on_state_replaced(StepContext& ctx);
 
-  // Call it after every input, and no later than deadline().
+  // Call it in every pass of the replica, and no later than deadline().
   void advance(StepContext& ctx);
 
-  // Saves the restored values if the disk is free. Call it after every input, except while a
-  // received snapshot waits to replace the state.
+  // Saves the restored values if the disk is free. Call it in every pass of the replica, except
+  // while a received snapshot waits to replace the state.
   void save_restored(StepContext& ctx);
 
   Instant deadline() const;

@@ -95,10 +95,10 @@ Instant SnapshotManager::next_check_after(const Timestamps& now) const {
   return now.mono + (into_interval < Duration::zero() ? -into_interval : interval - into_interval);
 }
 
-// The entry threshold is checked once per interval, the size limits in every step. A compaction
-// frees disk space only once it is saved, so a member that is short of space saves it at once. It
-// saves other entries within a second, because each of them keeps a whole segment of the log on
-// disk. So does a member with damaged values, which a replay of the entries might need.
+// The entry threshold is checked once per interval, the size limits in every pass of the replica. A
+// compaction frees disk space only once it is saved, so a member that is short of space saves it at
+// once. It saves other entries within a second, because each of them keeps a whole segment of the
+// log on disk. So does a member with damaged values, which a replay of the entries might need.
 bool SnapshotManager::check_save_due(const Timestamps& now) {
   const bool is_urgent = raft_.disk_space() == DiskSpace::low ||
                          integrity_.has(integrity::Fault::values) ||

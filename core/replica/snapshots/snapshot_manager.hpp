@@ -56,12 +56,13 @@ class SnapshotManager {
         std::max<std::uint64_t>(approximate_bytes(entry), state_.store().drain_unsaved_cost());
   }
 
-  // Starts a save if one is due. Call it after every input, except while a received snapshot waits
-  // to replace the state.
+  // Starts a save if one is due. Call it in every pass of the replica, except while a received
+  // snapshot waits to replace the state.
   void save_if_due(StepContext& ctx);
 
   // Compacts the log, and reports to Raft how fast it may grow. Entries after `keep_log_after`, if
-  // set, are kept for followers unless the log grows too large. Call it after every input.
+  // set, are kept for followers unless the log grows too large. Call it in every pass of the
+  // replica.
   void compact_log(StepContext& ctx, std::optional<Index> keep_log_after);
 
   // Handles a complete snapshot that another component has stored. It includes `bytes` of the

@@ -42,7 +42,7 @@ class SnapshotReceiver {
         disk_(disk),
         on_replaced_(std::move(on_replaced)) {}
 
-  // Continues or ends the transfer. Call it after every input.
+  // Continues or ends the transfer. Call it in every pass of the replica.
   void advance(StepContext& ctx);
 
   // Handles a chunk of the leader's snapshot; `chunk` is the decoded payload of `request`. A chunk

@@ -42,8 +42,8 @@ class SnapshotSender {
       : options_(options), raft_(raft), state_(state), integrity_(integrity), recorder_(recorder) {}
 
   // Starts a transfer to each follower that needs one, ends those that are no longer needed, and
-  // sends at most one chunk of each. Call it after every input. `may_start` is false while the
-  // store is about to be replaced.
+  // sends at most one chunk of each. Call it in every pass of the replica. `may_start` is false
+  // while the store is about to be replaced.
   void advance(StepContext& ctx, bool may_start);
   // Sends the chunk that waits for this load, if there is one.
   void on_loaded(StepContext& ctx, const ValuesLoaded& loaded);

@@ -37,7 +37,8 @@ class Proposer {
   // Leader only.
   void propose_write(StepContext& ctx, PendingId pending_id);
 
-  // Proposes the delayed writes that may proceed, oldest first. Call it at the end of every step.
+  // Proposes the delayed writes that may proceed, oldest first. Call it in every pass of the
+  // replica.
   void advance(StepContext& ctx);
 
   // Returns the shares, which the caller releases. It must then dispatch the queued requests.
