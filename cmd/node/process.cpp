@@ -196,11 +196,11 @@ HttpCallbacks Process::Run::http_callbacks() {
   HttpCallbacks callbacks{
       .now = net::instant_now,
       .last_tick = [this] { return opening_ ? net::instant_now() : liveness_.last_tick.load(); },
-      .send_to_replica =
+      .start_request =
           [this](kv::Request&& request,
                  Instant deadline,
                  auth::RequestOrigin&& origin,
-                 InFlightRequests::ResponseCallback&& done) {
+                 service::ResponseSink&& done) {
             if (node_) {
               return node_->start_request(
                   std::move(request), deadline, std::move(origin), std::move(done));

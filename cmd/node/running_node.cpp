@@ -261,7 +261,7 @@ void RunningNode::start(OpenedStore& opened) {
 void RunningNode::start_request(kv::Request&& request,
                                 Instant deadline,
                                 auth::RequestOrigin&& origin,
-                                InFlightRequests::ResponseCallback&& done) {
+                                service::ResponseSink&& done) {
   if (is_report_outdated_ && !shutdown_.in_progress() &&
       std::holds_alternative<kv::StatusRequest>(request)) {
     report_change();
@@ -324,7 +324,8 @@ replica::Callbacks RunningNode::replica_callbacks() {
       .write_snapshot =
           [this](kv::SnapshotWrite write) { snapshot_writer_.submit(std::move(write)); },
       .send = [this](raft::Message message) { peers_.send(std::move(message)); },
-      .respond = [this](const replica::ClientResponse& response) { requests_.complete(response); },
+      .respond =
+          [this](replica::ClientResponse&& response) { requests_.complete(std::move(response)); },
       .emit =
           [this](std::vector<event::Event> events) {
             operator_log_.on_events(events);
@@ -416,7 +417,7 @@ peers::Callbacks RunningNode::peer_callbacks() {
 }
 
 SubmitFunction RunningNode::internal_submit() {
-  return [this](kv::Request request, Instant deadline, InFlightRequests::ResponseCallback done) {
+  return [this](kv::Request request, Instant deadline, auth::ResponseCallback done) {
     start_request(std::move(request), deadline, {}, std::move(done));
   };
 }

@@ -79,7 +79,7 @@ class RunningNode {
   void start_request(kv::Request&& request,
                      Instant deadline,
                      auth::RequestOrigin&& origin,
-                     InFlightRequests::ResponseCallback&& done);
+                     service::ResponseSink&& done);
 
   // Returns the approximate size of the response to `request`, without executing it.
   std::uint64_t estimate_response_bytes(const kv::Request& request) const {

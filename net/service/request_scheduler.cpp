@@ -75,11 +75,11 @@ bool is_scheduled(const kv::Request& request) {
 
 void deliver_response(net::Outbox* responses,
                       auth::ResponseCallback&& done,
-                      const replica::ClientResponse& response) {
+                      replica::ClientResponse&& response) {
   if (responses == nullptr) {
     return done(response);
   }
-  responses->post([done = std::move(done), response] { done(response); });
+  responses->post([done = std::move(done), response = std::move(response)] { done(response); });
 }
 
 bool is_success(const kv::Response& response) {
@@ -266,7 +266,7 @@ void RequestScheduler::enqueue(Lane& lane, Call&& call, Size size) {
 // read, and all waiting reads would be encoded before Raft runs or an evicted connection is closed.
 void RequestScheduler::start(Lane* lane, Call&& call, Size size) {
   if (lane == nullptr && call.responses == nullptr) {
-    return callbacks_.send_to_replica(
+    return callbacks_.start_request(
         std::move(call.request), call.deadline, std::move(call.origin), std::move(call.done));
   }
   if (lane != nullptr) {
@@ -284,7 +284,7 @@ void RequestScheduler::start(Lane* lane, Call&& call, Size size) {
   }
   auto on_response =
       [this, lane, size, reservation, responses = call.responses, done = std::move(call.done)](
-          const replica::ClientResponse& response) mutable {
+          replica::ClientResponse&& response) mutable {
         if (lane != nullptr && !lane->waiting.empty() && is_success(response.body)) {
           lane->succeeded_at = callbacks_.now();
         }
@@ -292,7 +292,7 @@ void RequestScheduler::start(Lane* lane, Call&& call, Size size) {
           lane->failed_at = callbacks_.now();
         }
         if (size.response <= net::small_request_bytes_max) {
-          deliver_response(responses, std::move(done), response);
+          deliver_response(responses, std::move(done), std::move(response));
           return release(lane, size);
         }
         deliver_response(
@@ -305,9 +305,9 @@ void RequestScheduler::start(Lane* lane, Call&& call, Size size) {
               done(delivered);
               mailbox_.post([this, lane, size] { release(lane, size); });
             },
-            response);
+            std::move(response));
       };
-  callbacks_.send_to_replica(
+  callbacks_.start_request(
       std::move(call.request), call.deadline, std::move(call.origin), std::move(on_response));
 }
 

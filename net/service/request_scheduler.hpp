@@ -18,6 +18,13 @@
 
 namespace graftd::service {
 
+// Takes over the replica's response, so that it can go to another thread without being copied.
+using ResponseSink = std::function<void(replica::ClientResponse&&)>;
+
+// Passes a request to the replica, which calls the last argument exactly once.
+using StartFunction =
+    std::function<void(kv::Request&&, Instant deadline, auth::RequestOrigin&&, ResponseSink&&)>;
+
 // Returns the replica::ClientRequest::is_awaited for a request, which is empty if the client has
 // stated no deadline of its own.
 std::function<bool(Instant)> make_is_awaited(const auth::RequestOrigin& origin);
@@ -50,8 +57,7 @@ class RequestScheduler {
     std::function<Instant()> now;
     // Returns the approximate size of the response to a request; see estimate_response_bytes().
     std::function<std::uint64_t(const kv::Request&)> estimate_response_bytes;
-    // Passes a request to the replica, which calls the last argument exactly once.
-    auth::SendFunction send_to_replica;
+    StartFunction start_request;
     // Returns an upper bound on the length of the stored keys.
     std::function<std::size_t()> longest_key_bytes = [] { return 0; };
   };

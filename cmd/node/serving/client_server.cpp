@@ -203,23 +203,22 @@ http::Response render_for_connection(net::ClientAccount& account,
 
 }  // namespace
 
-void InFlightRequests::add(RequestKind kind, Instant received_at, ResponseCallback done) {
-  requests_.emplace(kv::RequestId{++last_id_}, InFlight{std::move(done), kind, received_at});
+void InFlightRequests::add(RequestKind kind, Instant received_at, service::ResponseSink done) {
+  ++last_id_;
+  requests_.emplace(last_id_, InFlight{std::move(done), kind, received_at});
   pending_writes_ += kind == RequestKind::write ? 1U : 0U;
 }
 
-// The latency includes the callback, which passes the response to the socket or to the thread that
-// owns the socket.
-void InFlightRequests::complete(const replica::ClientResponse& response) {
-  const auto found = requests_.find(response.id);
+void InFlightRequests::complete(replica::ClientResponse&& response) {
+  const auto found = requests_.find(response.id.value);
   ensure(found != requests_.end(), "each request receives exactly one response");
   const InFlight request = std::move(found->second);
   requests_.erase(found);
   pending_writes_ -= request.kind == RequestKind::write ? 1U : 0U;
-  request.done(response);
   stats_.record(request.kind,
                 response.body,
                 to_instant(std::chrono::steady_clock::now()) - request.received_at);
+  request.done(std::move(response));
 }
 
 rest::Limits make_api_limits(const Options& options) {
@@ -281,11 +280,10 @@ HttpRouter::HttpRouter(const Options& options,
       is_trace_automatic_(options.replica.is_trace_automatic),
       node_info_(make_node_info(options)),
       started_at_(callbacks_.now()),
-      prober_(
-          [this](kv::Request request, Duration timeout, InFlightRequests::ResponseCallback done) {
-            callbacks_.send_to_replica(
-                std::move(request), callbacks_.now() + timeout, {}, std::move(done));
-          }),
+      prober_([this](kv::Request request, Duration timeout, auth::ResponseCallback done) {
+        callbacks_.send_to_replica(
+            std::move(request), callbacks_.now() + timeout, {}, std::move(done));
+      }),
       authorizer_(auth_service,
                   {.now = callbacks_.now,
                    .wall_now = wall_now,
@@ -509,7 +507,7 @@ void HttpRouter::start_backup(const AuthContextPtr& auth_context,
                               const http::Responder& respond) {
   const auto submit = [this, auth_context, account](kv::Request backup_request,
                                                     Duration timeout,
-                                                    InFlightRequests::ResponseCallback done) {
+                                                    auth::ResponseCallback done) {
     if (account->is_abandoned()) {
       return authorizer_.post([done = std::move(done)] {
         done({.body = kv::Error{kv::ErrorCode::unavailable, "the client has disconnected"}});
@@ -594,7 +592,7 @@ ClientServer::ClientServer(asio::io_context& loop,
                  service::lane_limits(options.replica),
                  {callbacks_.now,
                   callbacks_.estimate_response_bytes,
-                  callbacks_.send_to_replica,
+                  callbacks_.start_request,
                   callbacks_.longest_key_bytes}),
       server_pool_(
           loop,
@@ -739,7 +737,7 @@ HttpCallbacks ClientServer::make_worker_callbacks(WorkerContext* worker) {
   callbacks.send_to_replica = [this, worker, responses](kv::Request&& request,
                                                         Instant deadline,
                                                         auth::RequestOrigin&& origin,
-                                                        InFlightRequests::ResponseCallback&& done) {
+                                                        auth::ResponseCallback&& done) {
     service::RequestScheduler::Call call{
         std::move(request), deadline, std::move(origin), std::move(done), responses};
     if (worker == nullptr) {

@@ -19,11 +19,10 @@
 #include <cstdint>
 #include <functional>
 #include <list>
-#include <map>
 #include <memory>
-#include <memory_resource>
 #include <optional>
 #include <string>
+#include <unordered_map>
 #include <vector>
 
 // The client port of a node: passes HTTP and gRPC requests to the replica and returns its
@@ -39,19 +38,16 @@ namespace graftd::node {
 // callback. Request IDs are consecutive from 1. Use it only on the event loop's thread.
 class InFlightRequests {
  public:
-  // Receives the replica's response to one request.
-  using ResponseCallback = std::function<void(const replica::ClientResponse&)>;
-
   // Returns the ID that the next add() will assign. The caller needs it in advance, because it
   // submits a request to the replica before it calls add().
   kv::RequestId next_id() const { return {last_id_ + 1}; }
 
   // Registers a request under the ID next_id(). `received_at` is the start of its measured latency,
   // and complete() calls `done`.
-  void add(RequestKind kind, Instant received_at, ResponseCallback done);
-  // Removes the request `response.id`, calls its callback and records its latency or failure.
+  void add(RequestKind kind, Instant received_at, service::ResponseSink done);
+  // Removes the request `response.id`, records its latency or failure, and then calls its callback.
   // Requires: that request is in flight.
-  void complete(const replica::ClientResponse& response);
+  void complete(replica::ClientResponse&& response);
 
   // Returns the latencies and failures of all completed requests.
   const RequestStats& stats() const { return stats_; }
@@ -61,21 +57,19 @@ class InFlightRequests {
 
  private:
   struct InFlight {
-    ResponseCallback done;
+    service::ResponseSink done;
     RequestKind kind;
     Instant received_at;
   };
 
-  std::pmr::unsynchronized_pool_resource pool_;
-  std::pmr::map<kv::RequestId, InFlight> requests_{&pool_};
+  std::unordered_map<std::uint64_t, InFlight> requests_;  // By kv::RequestId.
   std::uint64_t last_id_ = 0;
   std::uint64_t pending_writes_ = 0;
   RequestStats stats_;
 };
 
 // Submits a request that the node makes on its own behalf, such as a leadership transfer.
-using SubmitFunction =
-    std::function<void(kv::Request, Instant deadline, InFlightRequests::ResponseCallback)>;
+using SubmitFunction = std::function<void(kv::Request, Instant deadline, auth::ResponseCallback)>;
 
 // The functions through which the client port uses the rest of the node. ClientServer calls them on
 // the event loop's thread unless noted otherwise.
@@ -85,7 +79,7 @@ struct HttpCallbacks {
   // Returns the time of the event loop's latest periodic tick, which reveals a stalled loop. Must
   // be thread-safe.
   std::function<Instant()> last_tick;
-  auth::SendFunction send_to_replica;
+  service::StartFunction start_request;
   // Handles a fault injection request to /chaos. Empty if the node was started without -chaos.
   std::function<void(http::Request, http::Responder)> chaos;
   // Responds with the node's Prometheus metrics.
@@ -97,6 +91,8 @@ struct HttpCallbacks {
   // Returns the approximate size of the response to a request, without executing it.
   std::function<std::uint64_t(const kv::Request&)> estimate_response_bytes{};
   std::function<std::size_t()> longest_key_bytes = [] { return 0; };
+  // Passes a request from the router's thread to the RequestScheduler. ClientServer provides it.
+  auth::SendFunction send_to_replica{};
   // A timer on the router's thread. ClientServer provides it.
   service::CallAtFunction call_at{};
   // Returns the latest health report as a JSON object, with or without the names of clients and

@@ -48,7 +48,7 @@ class SchedulerFixture {
   }
 
   void respond_to_oldest() {
-    const auth::ResponseCallback done = std::move(in_progress.front());
+    const ResponseSink done = std::move(in_progress.front());
     in_progress.pop_front();
     done({.body = kv::NotFound{}});
   }
@@ -69,7 +69,7 @@ class SchedulerFixture {
   boost::asio::io_context loop;
   std::vector<std::string> started;
   std::vector<std::string> rejected;
-  std::deque<auth::ResponseCallback> in_progress;
+  std::deque<ResponseSink> in_progress;
 
  private:
   static std::string key_of(const kv::Request& request) {
@@ -88,11 +88,8 @@ class SchedulerFixture {
             .estimate_response_bytes = [](const kv::Request& request) -> std::uint64_t {
               return key_of(request).starts_with("large") ? 4 << 20 : 0;
             },
-            .send_to_replica =
-                [this](kv::Request&& request,
-                       Instant,
-                       auth::RequestOrigin&&,
-                       auth::ResponseCallback&& done) {
+            .start_request =
+                [this](kv::Request&& request, Instant, auth::RequestOrigin&&, ResponseSink&& done) {
                   started.push_back(key_of(request));
                   in_progress.push_back(std::move(done));
                 }};
@@ -214,7 +211,7 @@ TEST_CASE_FIXTURE(SchedulerFixture, "a burst of writes outlasts a pause of slow 
   }
   respond_to_oldest();
   now += std::chrono::seconds(20);
-  const auth::ResponseCallback fail = std::exchange(in_progress.back(), [](const auto&) {});
+  const ResponseSink fail = std::exchange(in_progress.back(), [](const auto&) {});
   fail({.body = kv::UnknownOutcome{"timed out"}});
   CHECK(started.size() == 1024 + 2);
   CHECK(rejected.empty());
