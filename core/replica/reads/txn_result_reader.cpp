@@ -38,16 +38,12 @@ void TxnResultReader::advance(StepContext& ctx, std::uint64_t work, bool is_tick
   }
 }
 
-// Transactions are not tracked one by one, which would slow down all of them. Each compaction waits
-// instead for the transactions that were pending when it was applied.
+// Each compaction waits for the transactions that were pending when it was applied.
 Revision TxnResultReader::oldest_pinned() {
   if (const Revision compacted = store_.revisions().compacted; compacted != compacted_) {
     pins_.push_back({pending_.last_id(), std::exchange(compacted_, compacted)});
   }
-  if (!pins_.empty()) {
-    oldest_txn_ = pending_.find_local_txn(oldest_txn_);
-  }
-  while (!pins_.empty() && pins_.front().last_request < oldest_txn_) {
+  while (!pins_.empty() && pins_.front().last_request < pending_.oldest_local_txn()) {
     pins_.pop_front();
   }
   return pins_.empty() ? Revision{json_safe_limit} : pins_.front().revision;

@@ -47,7 +47,6 @@ class TxnResultReader {
   bool has_work_ = false;
   Revision compacted_;  // As of the last oldest_pinned().
   std::deque<Pin> pins_;
-  PendingId oldest_txn_ = 0;  // No local transaction with a lower ID is pending.
 };
 
 }  // namespace graftd::replica

@@ -55,13 +55,16 @@ void PendingRequests::add_leader_stages(PendingId pending_id, const StageTimes& 
   }
 }
 
-PendingId PendingRequests::add(PendingRequest request) {
+PendingId PendingRequests::add(PendingRequest&& request) {
   const PendingId pending_id = ++last_id_;
   request.bytes = kv::approximate_bytes(request.request);
   request.stage_since = now_;
   bytes_ += request.bytes;
-  by_deadline_.emplace(request.deadline, pending_id);
+  by_deadline_.emplace_hint(by_deadline_.end(), request.deadline, pending_id);
   add_to_index(pending_id, request.phase);
+  if (!request.origin && std::holds_alternative<kv::TxnRequest>(request.request)) {
+    local_txns_.insert(local_txns_.end(), pending_id);
+  }
   requests_.emplace(pending_id, std::move(request));
   return pending_id;
 }
@@ -75,6 +78,7 @@ PendingRequest PendingRequests::remove(PendingId pending_id) {
   bytes_ -= request.bytes;
   by_deadline_.erase({request.deadline, pending_id});
   remove_from_index(pending_id, request.phase);
+  local_txns_.erase(pending_id);
   ensure(!requests_.empty() || bytes_ == 0, "requests release the bytes that they were charged");
   return request;
 }
@@ -108,7 +112,7 @@ void PendingRequests::retry(PendingId pending_id) {
 
 void PendingRequests::add_to_index(PendingId pending_id, const Phase& phase) {
   if (const auto* proposed = std::get_if<phase::Proposed>(&phase)) {
-    by_index_.emplace(proposed->index, pending_id);
+    by_index_.emplace_hint(by_index_.end(), proposed->index, pending_id);
     return;
   }
   if (const auto* reading = std::get_if<phase::Reading>(&phase)) {
@@ -169,7 +173,7 @@ std::optional<PendingId> PendingRequests::find_proposed(Index index) const {
 
 std::vector<PendingId> PendingRequests::proposed_up_to(Index index) const {
   std::vector<PendingId> pending_ids;
-  for (auto it = by_index_.begin(); it != by_index_.upper_bound(index); ++it) {
+  for (auto it = by_index_.begin(); it != by_index_.end() && it->first <= index; ++it) {
     pending_ids.push_back(it->second);
   }
   return pending_ids;
@@ -180,13 +184,8 @@ std::optional<PendingId> PendingRequests::find_applying(Index index) const {
   return is_due ? std::optional(by_applying_.begin()->second) : std::nullopt;
 }
 
-PendingId PendingRequests::find_local_txn(PendingId from) const {
-  for (auto it = requests_.lower_bound(from); it != requests_.end(); ++it) {
-    if (!it->second.origin && std::holds_alternative<kv::TxnRequest>(it->second.request)) {
-      return it->first;
-    }
-  }
-  return last_id_ + 1;
+PendingId PendingRequests::oldest_local_txn() const {
+  return local_txns_.empty() ? last_id_ + 1 : *local_txns_.begin();
 }
 
 void PendingRequests::set_deadline(PendingId pending_id, Instant deadline) {

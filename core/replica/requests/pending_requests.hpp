@@ -5,16 +5,17 @@
 #include "core/stage_times.hpp"
 #include "core/types.hpp"
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
-#include <memory_resource>
 #include <optional>
 #include <set>
 #include <string>
 #include <type_traits>
+#include <unordered_map>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -151,7 +152,7 @@ class PendingRequests {
   void begin_step(Instant now) { now_ = now; }
 
   // Adds a request to the table and returns its new ID. Sets the request's `bytes`.
-  PendingId add(PendingRequest request);
+  PendingId add(PendingRequest&& request);
 
   // Removes and returns a request. The caller must send its response; see Responder.
   PendingRequest remove(PendingId pending_id);
@@ -224,9 +225,8 @@ class PendingRequests {
   // Returns the ID of the latest request, which may no longer be pending.
   PendingId last_id() const { return last_id_; }
 
-  // Returns the lowest ID, at or after `from`, of a transaction of a local client, or last_id() + 1
-  // if there is none.
-  PendingId find_local_txn(PendingId from) const;
+  // Returns the lowest ID of a transaction of a local client, or last_id() + 1 if there is none.
+  PendingId oldest_local_txn() const;
 
   // Returns the requests whose deadline is at or before `now`, earliest first.
   std::vector<PendingId> expired(Instant now) const;
@@ -261,7 +261,7 @@ class PendingRequests {
   }
 
  private:
-  using IdSet = std::pmr::set<PendingId>;
+  using IdSet = std::set<PendingId>;
 
   template <class P>
   const IdSet& ids_in_phase() const {
@@ -274,15 +274,14 @@ class PendingRequests {
   void add_to_index(PendingId pending_id, const Phase& phase);
   void remove_from_index(PendingId pending_id, const Phase& phase);
 
-  // Each request has a node in several containers. The pool keeps those allocations off the heap.
-  std::pmr::unsynchronized_pool_resource pool_;
-  std::pmr::map<PendingId, PendingRequest> requests_{&pool_};
-  std::pmr::set<std::pair<Instant, PendingId>> by_deadline_{&pool_};
-  std::pmr::map<MessageId, PendingId> by_message_{&pool_};
-  std::pmr::map<std::uint64_t, PendingId> by_read_{&pool_};
-  std::pmr::multimap<Index, PendingId> by_index_{&pool_};  // Proposed requests, by log index.
-  std::pmr::set<std::pair<Index, PendingId>> by_applying_{&pool_};
-  std::pmr::vector<IdSet> by_phase_{std::variant_size_v<Phase>, &pool_};
+  std::unordered_map<PendingId, PendingRequest> requests_;  // Nothing depends on its order.
+  std::set<std::pair<Instant, PendingId>> by_deadline_;
+  std::map<MessageId, PendingId> by_message_;
+  std::map<std::uint64_t, PendingId> by_read_;
+  std::multimap<Index, PendingId> by_index_;  // Proposed requests, by log index.
+  std::set<std::pair<Index, PendingId>> by_applying_;
+  std::array<IdSet, std::variant_size_v<Phase>> by_phase_;
+  IdSet local_txns_;
   std::uint64_t bytes_ = 0;
   PendingId last_id_ = 0;
   Instant now_;
