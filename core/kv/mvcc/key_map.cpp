@@ -289,6 +289,11 @@ KeyMap::Cursor KeyMap::lower_bound(std::string_view key) const {
   if (leaf == directory_.size()) {
     return first();
   }
+  // Most ranges begin at an existing key, which its fingerprint finds without reading other keys.
+  const std::size_t index = leaf_at(leaf).find(key, fingerprint_of(key), is_damaged_);
+  if (index < leaf_at(leaf).items.size()) {
+    return {*this, leaf, index};
+  }
   return cursor_at(leaf, std::ranges::lower_bound(leaf_at(leaf).items, key, {}, key_of_item));
 }
 
