@@ -44,6 +44,14 @@ std::uint16_t fingerprint_of(std::string_view key) {
 
 std::ptrdiff_t to_offset(std::size_t index) { return static_cast<std::ptrdiff_t>(index); }
 
+// Starts to load the beginning of the key and of the value into the CPU's cache.
+[[gnu::always_inline]] inline void prefetch(const KeyMap::Item& item) {
+  __builtin_prefetch(item.key.data());
+  if (item.versioned.value.is_loaded()) {
+    __builtin_prefetch(item.versioned.value.bytes().data());
+  }
+}
+
 constexpr auto key_of_item = [](const KeyMap::Item& item) { return item.key.view(); };
 
 // Returns the eight bytes of `key` after its first `prefix_size` bytes, padded with zeros, as an
@@ -323,9 +331,15 @@ const KeyMap::Item* KeyMap::Cursor::item() const {
   return leaf_ == map_.directory_.size() ? nullptr : &map_.leaf_at(leaf_).items[index_];
 }
 
+// A scan verifies each key and each small value, and would mostly wait for their cache misses.
 void KeyMap::Cursor::advance() {
+  constexpr std::size_t prefetch_distance = 4;
+  const std::vector<Item>& items = map_.leaf_at(leaf_).items;
   ++index_;
-  if (index_ == map_.leaf_at(leaf_).items.size()) {
+  if (index_ + prefetch_distance < items.size()) {
+    prefetch(items[index_ + prefetch_distance]);
+  }
+  if (index_ == items.size()) {
     ++leaf_;
     index_ = 0;
   }
