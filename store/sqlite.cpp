@@ -140,6 +140,8 @@ Database::Database(const std::string& path, Journal journal, const char* vfs) {
   set_pragma("synchronous", "FULL", "2");
   // A large transaction enlarges the WAL. This limit shrinks the file again when the WAL restarts.
   set_pragma("journal_size_limit", journal_size_limit, journal_size_limit);
+  begin_.emplace(*this, "BEGIN IMMEDIATE");
+  commit_.emplace(*this, "COMMIT");
 }
 
 // https://www.sqlite.org/c3ref/c_dbconfig_defensive.html#sqlitedbconfigresetdatabase
@@ -302,9 +304,7 @@ void Statement::bind_one(int parameter, const std::optional<std::string>& value)
   }
 }
 
-Transaction::Transaction(Database& database) : database_(database) {
-  database_.execute("BEGIN IMMEDIATE");
-}
+Transaction::Transaction(Database& database) : database_(database) { database_.begin_->run(); }
 
 Transaction::~Transaction() {
   if (open_) {
@@ -313,7 +313,7 @@ Transaction::~Transaction() {
 }
 
 void Transaction::commit() {
-  database_.execute("COMMIT");
+  database_.commit_->run();
   open_ = false;
 }
 

@@ -62,70 +62,7 @@ enum class Journal : std::uint8_t {
 // calls, but make each commit write more.
 constexpr std::size_t page_bytes(Journal journal) { return journal == Journal::wal ? 4096 : 16384; }
 
-// An exclusive connection to a SQLite database. Every commit is fsynced and survives a power
-// failure. There are no automatic checkpoints, not even on close; the owner calls checkpoint().
-//
-// Opening an existing database, reading it and closing it change no file, except that SQLite rolls
-// back an interrupted transaction of Journal::rollback. Methods throw SqliteError on failure. Only
-// one thread at a time may use the connection.
-class Database {
- public:
-  // Opens the file at `path`, which must exist even for a new database, so that the caller
-  // controls its permissions. `path` must not contain symbolic links. `vfs` is the name of a
-  // registered SQLite VFS, or null for the default. Throws SqliteError, also if a setting does not
-  // take effect.
-  Database(const std::string& path, Journal journal, const char* vfs = nullptr);
-
-  // Deletes all tables in constant time. The next checkpoint copies none of their pages. After an
-  // error, the connection must be closed.
-  void clear();
-
-  // Executes one or more SQL statements without parameters and discards any result rows.
-  void execute(const std::string& sql);
-  // Runs the query `sql` and returns the first column of its first row as text, or an empty string
-  // if there is no row.
-  std::string query_text(const std::string& sql);
-  // Runs the query `sql` and returns the first column of its first row as an integer, or 0 if there
-  // is no row.
-  std::int64_t query_integer(const std::string& sql);
-
-  // Returns the number of pages in the WAL as of this connection's last commit. Returns 0 before
-  // the first commit and after a checkpoint.
-  int wal_pages() const { return *wal_pages_; }
-
-  // Copies the WAL into the database file and fsyncs it; the next commit overwrites the WAL from
-  // its beginning. SQLite's automatic checkpoints are disabled, because they ignore a failed fsync
-  // and retry.
-  void checkpoint();
-  // Copies the WAL into the database file, fsyncs it, and truncates the WAL to zero bytes.
-  void checkpoint_and_truncate_wal();
-
-  // Checks the structure of all pages with PRAGMA quick_check. Returns a description of the first
-  // problem, or nullopt if there is none. It does not detect altered row contents.
-  std::optional<std::string> quick_check();
-
-  // Returns the first 100 bytes of the database file, or zeros where they cannot be read.
-  std::string read_header();
-  // Empties SQLite's cache, whose pages have no checksums, so that reads go to the file.
-  void release_cache();
-
-  // Returns the underlying SQLite connection, which this object continues to own.
-  sqlite3* handle() const { return handle_.get(); }
-
- private:
-  struct Close {
-    void operator()(sqlite3* handle) const;
-  };
-
-  void set_option(int option, const char* name, bool is_enabled);
-  // Sets a pragma and throws SqliteError unless reading it back yields `expected`.
-  void set_pragma(const char* pragma, const char* value, std::string_view expected);
-  void checkpoint_in_mode(int mode);
-
-  // On the heap so that the pointer that SQLite's WAL hook holds survives a move.
-  std::unique_ptr<int> wal_pages_ = std::make_unique<int>(0);
-  std::unique_ptr<sqlite3, Close> handle_;
-};
+class Database;
 
 // A reusable prepared SQL statement. Call bind(), then step() or run(). Strings and blobs are bound
 // without being copied, so they must stay valid until the execution has finished. Methods throw
@@ -183,6 +120,76 @@ class Statement {
   void check(int code) const;
 
   std::unique_ptr<sqlite3_stmt, Finalize> handle_;
+};
+
+// An exclusive connection to a SQLite database. Every commit is fsynced and survives a power
+// failure. There are no automatic checkpoints, not even on close; the owner calls checkpoint().
+//
+// Opening an existing database, reading it and closing it change no file, except that SQLite rolls
+// back an interrupted transaction of Journal::rollback. Methods throw SqliteError on failure. Only
+// one thread at a time may use the connection.
+class Database {
+ public:
+  // Opens the file at `path`, which must exist even for a new database, so that the caller
+  // controls its permissions. `path` must not contain symbolic links. `vfs` is the name of a
+  // registered SQLite VFS, or null for the default. Throws SqliteError, also if a setting does not
+  // take effect.
+  Database(const std::string& path, Journal journal, const char* vfs = nullptr);
+
+  // Deletes all tables in constant time. The next checkpoint copies none of their pages. After an
+  // error, the connection must be closed.
+  void clear();
+
+  // Executes one or more SQL statements without parameters and discards any result rows.
+  void execute(const std::string& sql);
+  // Runs the query `sql` and returns the first column of its first row as text, or an empty string
+  // if there is no row.
+  std::string query_text(const std::string& sql);
+  // Runs the query `sql` and returns the first column of its first row as an integer, or 0 if there
+  // is no row.
+  std::int64_t query_integer(const std::string& sql);
+
+  // Returns the number of pages in the WAL as of this connection's last commit. Returns 0 before
+  // the first commit and after a checkpoint.
+  int wal_pages() const { return *wal_pages_; }
+
+  // Copies the WAL into the database file and fsyncs it; the next commit overwrites the WAL from
+  // its beginning. SQLite's automatic checkpoints are disabled, because they ignore a failed fsync
+  // and retry.
+  void checkpoint();
+  // Copies the WAL into the database file, fsyncs it, and truncates the WAL to zero bytes.
+  void checkpoint_and_truncate_wal();
+
+  // Checks the structure of all pages with PRAGMA quick_check. Returns a description of the first
+  // problem, or nullopt if there is none. It does not detect altered row contents.
+  std::optional<std::string> quick_check();
+
+  // Returns the first 100 bytes of the database file, or zeros where they cannot be read.
+  std::string read_header();
+  // Empties SQLite's cache, whose pages have no checksums, so that reads go to the file.
+  void release_cache();
+
+  // Returns the underlying SQLite connection, which this object continues to own.
+  sqlite3* handle() const { return handle_.get(); }
+
+ private:
+  friend class Transaction;
+
+  struct Close {
+    void operator()(sqlite3* handle) const;
+  };
+
+  void set_option(int option, const char* name, bool is_enabled);
+  // Sets a pragma and throws SqliteError unless reading it back yields `expected`.
+  void set_pragma(const char* pragma, const char* value, std::string_view expected);
+  void checkpoint_in_mode(int mode);
+
+  // On the heap so that the pointer that SQLite's WAL hook holds survives a move.
+  std::unique_ptr<int> wal_pages_ = std::make_unique<int>(0);
+  std::unique_ptr<sqlite3, Close> handle_;
+  // Prepared as soon as the connection is open.
+  std::optional<Statement> begin_;
+  std::optional<Statement> commit_;
 };
 
 // A scoped SQLite write transaction. The destructor rolls it back unless commit() has succeeded.
