@@ -88,8 +88,10 @@ bool take_json_flag(std::vector<std::string>& arguments) {
   const std::vector<std::vector<std::string>> spellings = {
       {"-json"}, {"--json"}, {"-o", "json"}, {"-o=json"}};
   for (const std::vector<std::string>& spelling : spellings) {
-    if (const auto found = std::ranges::search(arguments, spelling)) {
-      arguments.erase(found.begin(), found.end());
+    const auto found =
+        std::search(arguments.begin(), arguments.end(), spelling.begin(), spelling.end());
+    if (found != arguments.end()) {
+      arguments.erase(found, found + std::ssize(spelling));
       return true;
     }
   }

@@ -3,6 +3,7 @@
 #include "core/ensure.hpp"
 #include "store/values/file_cell.hpp"
 
+#include <boost/range/iterator_range_core.hpp>
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -20,6 +21,15 @@ constexpr std::uint64_t moved_bytes_per_step = 1 << 20;
 
 std::string value_file_name(std::uint64_t number) {
   return fmt::format("{}{:06}", value_file_prefix, number);
+}
+
+// Returns those of `references`, which are sorted by offset, that are at `offset`. clang 14 cannot
+// compile std::ranges::equal_range().
+template <class Reference>
+auto references_at(std::deque<Reference>& references, std::uint64_t offset) {
+  return boost::make_iterator_range(
+      std::ranges::lower_bound(references, offset, {}, &Reference::offset),
+      std::ranges::upper_bound(references, offset, {}, &Reference::offset));
 }
 
 // Returns 0 unless `name` is that of a value file.
@@ -192,8 +202,7 @@ void ValueFiles::release(OpenFile& open, Reference& reference) {
 
 kv::Value ValueFiles::release(std::uint64_t block, ValueLocation location) {
   OpenFile& open = files_.at(location.file);
-  const auto sharing =
-      std::ranges::equal_range(open.references, location.offset, {}, &Reference::offset);
+  const auto sharing = references_at(open.references, location.offset);
   const auto found = std::ranges::find(sharing, block, &Reference::block);
   ensure(found != sharing.end(), "a block refers to a known value");
   release(open, *found);
@@ -261,8 +270,7 @@ std::optional<ValueLocation> ValueFiles::reclaim(std::uint64_t block, const kv::
     if (open.file != place.file) {
       continue;
     }
-    for (Reference& reference :
-         std::ranges::equal_range(open.references, place.offset, {}, &Reference::offset)) {
+    for (Reference& reference : references_at(open.references, place.offset)) {
       if (reference.value.cell() == value.cell() && reference.block != Reference::released) {
         reference.block = block;
         return ValueLocation{number, place.offset};
@@ -303,8 +311,7 @@ ValueFiles::Move ValueFiles::find_restored(std::span<const kv::Value> restored) 
         open.size_max = 0;
         // The versions that share a location move together.
         const SharedBytes bytes = values::place_of(reference.value).resident;
-        for (const Reference& sharing :
-             std::ranges::equal_range(open.references, reference.offset, {}, &Reference::offset)) {
+        for (const Reference& sharing : references_at(open.references, reference.offset)) {
           if (sharing.block == reference.block) {
             sharing.value.cell()->restore(bytes);
           }

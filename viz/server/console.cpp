@@ -140,8 +140,9 @@ http::Response revert_keys(const http::Request& request, etcdclient::Options clu
     boost::json::array rows;
     if (is_preview) {
       // The skipped keys of a large namespace must not push the writes out of the preview.
-      std::ranges::stable_partition(plan.steps,
-                                    [](const revert::Step& step) { return step.skipped.empty(); });
+      std::stable_partition(plan.steps.begin(), plan.steps.end(), [](const revert::Step& step) {
+        return step.skipped.empty();
+      });
       std::ranges::for_each(plan.steps, [&](const revert::Step& step) { add_step(rows, step); });
     } else {
       write_steps(client, plan.steps, [&](const revert::Step& step) {
