@@ -24,7 +24,8 @@ EVEN_X, DOUBLING_WIDTH = 480, 80  # The position of the ratio 1, and the length 
 
 def read_ratios():
     """Returns a map from a measurement and a TLS mode to graftd's result divided by etcd's."""
-    lines = (DOCS / "reference" / "performance.md").read_text("utf-8").splitlines()
+    sections = (DOCS / "reference" / "performance.md").read_text("utf-8").split("\n## ")
+    [lines] = [section.splitlines() for section in sections if section.startswith("Results")]
     rows = [line.strip("| ").split(" | ") for line in lines if line.startswith("| ")]
     return {(row[0], row[1]): row[4] for row in rows[2:]}
 
