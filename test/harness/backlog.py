@@ -8,6 +8,7 @@ import threading
 import time
 
 from harness.gateway import b64
+from harness.programs import is_sanitized
 from harness.waiting import wait_until
 
 KEYS = 75_000  # With 128 comparisons, this is nearly the most work that a transaction may cause.
@@ -37,11 +38,12 @@ def make_backlog(member, leader=None):
                     leader.request("POST", "/v3/kv/txn", txn)
 
     def limit_cpu():
+        running_s = 0.05 if is_sanitized() else 0.003
         while not stopped.is_set():
             member.process.send_signal(signal.SIGSTOP)
             time.sleep(0.15)
             member.process.send_signal(signal.SIGCONT)
-            time.sleep(0.003)
+            time.sleep(running_s)
 
     threads = [threading.Thread(target=target) for target in (write, limit_cpu)]
     for thread in threads:

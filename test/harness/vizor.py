@@ -25,7 +25,7 @@ class Vizor(Process):
     def __enter__(self):
         self.spawn([graftd(), "vizor", *self.arguments, "-addr", f"127.0.0.1:{self.port}"], stdin=self.stdin,
                    stdout=subprocess.DEVNULL)
-        wait_until("the start of vizor", self.is_live)
+        wait_until("the start of vizor", self.is_live, 60)  # A replay loads its recording first.
         return self
 
     def __exit__(self, kind, error, trace):

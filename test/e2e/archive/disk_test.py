@@ -5,7 +5,7 @@ import shutil
 import subprocess
 
 from e2e.archive.archive_case import ArchiveCase, compact, strace, values_of
-from harness import SmallDisk
+from harness import SmallDisk, is_sanitized
 
 MIB = 1 << 20
 DISK_BYTES = 16 * MIB
@@ -157,7 +157,8 @@ class Reserve(ArchiveCase):
 
     def test_the_archive_leaves_inodes_too(self):
         self.remount(f"size={200 * MIB},nr_inodes=40")
-        self.archive.start("-base-interval", "300ms").wait_log("dropped the oldest history")
+        flags = ["-interval", "300ms"] if is_sanitized() else []  # A base must end before segments use up the inodes.
+        self.archive.start("-base-interval", "300ms", *flags).wait_log("dropped the oldest history")
         self.wait_segments(30)
         self.assertGreater(os.statvfs(self.archive.path).f_favail, 15)
         self.assert_complete()

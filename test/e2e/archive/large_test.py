@@ -78,7 +78,7 @@ class LargeOnEtcd(LargeOnGraftd):
             for number in range(140):
                 put_all(connection, [b"%03d" % number + b"k" * 1_000_000])
         delete(source, b"0", range_end=b"9")
-        archive.catch_up(deadline_s=120).stop().start()
+        archive.catch_up(deadline_s=120).stop().start().catch_up(deadline_s=120)
         self.assert_complete()
 
     def test_a_revision_that_is_far_larger_than_the_store_is_left_to_a_base(self):

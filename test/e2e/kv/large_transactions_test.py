@@ -84,7 +84,9 @@ class LargeTransactions(unittest.TestCase):
         self.assertEqual([count(node, "b", serializable=True) for node in self.cluster.nodes], [0] * 3)
         self.assertTrue(send(10).json()["succeeded"])
         wait_until("the log line", lambda: re.search(r"slow log entry.*client=127.0.0.1", self.leader.stderr()))
-        self.assertNotIn(b"slow log entry", self.leader.request("GET", "/v1/events").body)
+        for event in self.leader.request("GET", "/v1/events").body.splitlines():
+            if b'"type":"node.stat"' not in event:  # The health report quotes a warning that recurs.
+                self.assertNotIn(b"slow log entry", event)
 
     def test_a_lease_holds_more_than_ten_thousand_keys(self):
         call(self.leader, "lease/grant", TTL=600, ID=7)

@@ -5,7 +5,7 @@ import unittest
 
 import pytest
 
-from harness import Cluster
+from harness import Cluster, is_sanitized
 from harness.gateway import b64, post
 
 MEBIBYTE = 1 << 20
@@ -40,7 +40,8 @@ class RequestSizeTest(unittest.TestCase):
 
     @pytest.mark.serial
     def test_raising_the_flag_raises_the_limits_that_depend_on_it(self):
-        with Cluster(3, ["-request-bytes-max", "10MiB"]) as cluster:
+        timeouts = ["-election-timeout", "5s"] if is_sanitized() else []
+        with Cluster(3, ["-request-bytes-max", "10MiB", *timeouts]) as cluster:
             node = follower_of(cluster)
             self.assertEqual(put(node, b"a", b"v" * 9 * MEBIBYTE).status, 200)
             self.assertEqual(node.request("PUT", "/v1/kv/b", b"v" * 9 * MEBIBYTE).status, 200)

@@ -17,8 +17,8 @@ import unittest
 import pytest
 
 from e2e.monitoring.trouble_case import DETECTION_S, TroubleCase
-from harness import (Cluster, EtcdCluster, SmallDisk, chaos, http_connection, in_own_network, request, run_client,
-                     run_graftd, slow_disk, tls_context, wait_until)
+from harness import (Cluster, EtcdCluster, SmallDisk, chaos, http_connection, in_own_network, is_sanitized, request,
+                     run_client, run_graftd, slow_disk, tls_context, wait_until)
 from harness.wire import PREFACE, call_frames, frame
 
 AGENT = {"User-Agent": "culprit/1.0"}
@@ -65,6 +65,7 @@ class Troubles(TroubleCase):
         findings = self.expect("cpu-starvation", self.leader, "starved of CPU")
         self.assertFalse({"network-partition", "lossy-link", "peer-unreachable"} & set(findings), findings)
 
+    @unittest.skipIf(is_sanitized(), "a sanitized member cannot serve lists at the rate that counts as expensive")
     def test_a_client_that_lists_in_a_loop_is_named_only_to_administrators(self):
         self.start(Cluster(3, secure=True))
         self.cluster.client("user", "set", "admin", "admin").check_returncode()

@@ -100,8 +100,8 @@ class ColdReads(ValuesTest):
         self.fill(4, MIB)
         compare = {**PREFIX, "target": "VALUE", "result": "GREATER", "value": b"\0"}
         put = {"request_put": {"key": b"k"}}
-        self.assertTrue(member.call("kv/txn", compare=[compare] * 15, success=[put])["succeeded"])
-        self.assertIn(b"64 MiB of values", post(member, "kv/txn", compare=[compare] * 17, success=[put]).body)
+        self.assertTrue(post(member, "kv/txn", timeout=60, compare=[compare] * 15, success=[put]).json()["succeeded"])
+        self.assertIn(b"64 MiB of values", post(member, "kv/txn", timeout=60, compare=[compare] * 17, success=[put]).body)
 
     def test_watchers_share_the_load_of_a_previous_value(self):
         member = self.create()
