@@ -65,7 +65,7 @@ PendingId PendingRequests::add(PendingRequest&& request) {
   if (!request.origin && std::holds_alternative<kv::TxnRequest>(request.request)) {
     local_txns_.insert(local_txns_.end(), pending_id);
   }
-  requests_.emplace(pending_id, std::move(request));
+  requests_.emplace_hint(requests_.end(), pending_id, std::move(request));
   return pending_id;
 }
 

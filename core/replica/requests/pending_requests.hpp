@@ -15,7 +15,6 @@
 #include <set>
 #include <string>
 #include <type_traits>
-#include <unordered_map>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -274,7 +273,7 @@ class PendingRequests {
   void add_to_index(PendingId pending_id, const Phase& phase);
   void remove_from_index(PendingId pending_id, const Phase& phase);
 
-  std::unordered_map<PendingId, PendingRequest> requests_;  // Nothing depends on its order.
+  std::map<PendingId, PendingRequest> requests_;
   std::set<std::pair<Instant, PendingId>> by_deadline_;
   std::map<MessageId, PendingId> by_message_;
   std::map<std::uint64_t, PendingId> by_read_;
