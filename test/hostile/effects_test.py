@@ -249,7 +249,8 @@ async def attack(member, method, case, tally):
     connections = IMPATIENT_CONNECTIONS if case.gives_up else CONNECTIONS
     tasks += [asyncio.create_task(send(CALLS, number % 2 == 0)) for number in range(connections)]
     with concurrent.futures.ThreadPoolExecutor(1) as pool:
-        result = await asyncio.wrap_future(pool.submit(measure_backlog if case.gives_up else measure, member, case, tally))
+        measurement = pool.submit(measure_backlog if case.gives_up else measure, member, case, tally)
+        result = await asyncio.wrap_future(measurement)
     for task in tasks:
         task.result() if task.done() else task.cancel()
     return result

@@ -157,8 +157,8 @@ class Reserve(ArchiveCase):
 
     def test_the_archive_leaves_inodes_too(self):
         self.remount(f"size={200 * MIB},nr_inodes=40")
-        flags = ["-interval", "300ms"] if is_sanitized() else []  # A base must end before segments use up the inodes.
-        self.archive.start("-base-interval", "300ms", *flags).wait_log("dropped the oldest history")
+        interval = "300ms" if is_sanitized() else "100ms"  # A base must end before segments use up the inodes.
+        self.archive.start("-base-interval", "300ms", interval=interval).wait_log("dropped the oldest history")
         self.wait_segments(30)
         self.assertGreater(os.statvfs(self.archive.path).f_favail, 15)
         self.assert_complete()

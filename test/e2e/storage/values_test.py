@@ -101,7 +101,8 @@ class ColdReads(ValuesTest):
         compare = {**PREFIX, "target": "VALUE", "result": "GREATER", "value": b"\0"}
         put = {"request_put": {"key": b"k"}}
         self.assertTrue(post(member, "kv/txn", timeout=60, compare=[compare] * 15, success=[put]).json()["succeeded"])
-        self.assertIn(b"64 MiB of values", post(member, "kv/txn", timeout=60, compare=[compare] * 17, success=[put]).body)
+        refused = post(member, "kv/txn", timeout=60, compare=[compare] * 17, success=[put])
+        self.assertIn(b"64 MiB of values", refused.body)
 
     def test_watchers_share_the_load_of_a_previous_value(self):
         member = self.create()
