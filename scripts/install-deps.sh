@@ -13,7 +13,7 @@
 #   programs   Patroni, Prometheus, hashicorp/raft, rclone and etcd client libraries
 #   manifests  tests of kubeadm and the Helm chart
 #   package    scripts/package.sh and scripts/release.sh
-#   site       scripts/site.sh
+#   site       scripts/site.sh and the test of its search
 #   bench      scripts/bench.sh
 set -eu
 
@@ -59,7 +59,7 @@ for group in "$@"; do
       ;;
     manifests) required+=(python3-yaml:yaml.py) ;;
     package) required+=(debhelper:dh) ;;
-    site) required+=(mkdocs:mkdocs mkdocs-material:material.py) ;;
+    site) required+=(mkdocs:mkdocs mkdocs-material:material.py nodejs:node) ;;
     bench)
       required+=(etcd-server:etcd python3:python3 openssl:openssl golang-go:go golang-golang-x-net-dev
         libbenchmark-dev:benchmark/benchmark.h)

@@ -5,7 +5,9 @@ docs_dir: ../build/site-source
 site_dir: ../build/site
 use_directory_urls: false
 hooks: [site_hooks.py]
-plugins: [search]
+plugins:
+  - search:
+      separator: '[\s\-,;()]+'  # By default, Material 9 would not find OOM in "(OOM)".
 extra_javascript: [site_search.js]
 markdown_extensions:
   - toc: {permalink: true, toc_depth: 3}

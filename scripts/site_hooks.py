@@ -5,6 +5,7 @@ home page. A source file or directory that a page links to becomes a page that s
 """
 
 import html
+import json
 import logging
 import os
 import re
@@ -51,7 +52,7 @@ def stage_source(stage, path):
         body = "\n".join(f"* [{name}]({source.name}/{name}.md)" for name in names)
     else:
         body = f"`````{source.suffix[1:]}\n{source.read_text('utf-8')}\n`````"
-    write(stage / f"{path}.md", f"---\nhide: [toc]\nsearch: {{exclude: true}}\n---\n# `{path}`\n\n{body}\n")
+    write(stage / f"{path}.md", f"---\nhide: [toc]\n---\n# `{path}`\n\n{body}\n")
 
 
 def on_config(config):
@@ -83,3 +84,21 @@ def on_page_markdown(markdown, config, **_):
 
     config["mdx_configs"]["toc"]["slugify"] = slugify
     return markdown
+
+
+def on_post_build(config):
+    """Corrects the search index in two ways for which Material 8 has no setting.
+
+    Source files are removed, because they would outrank the pages. Each page is indexed under its
+    first heading instead of its short name in the navigation.
+    """
+    titles = {}
+    for page in all_pages():
+        url = page.path.replace("README.md", "index.md").removesuffix(".md") + ".html"
+        titles[url] = (ROOT / page.path).read_text("utf-8").splitlines()[0].removeprefix("# ").replace("`", "")
+    file = Path(config["site_dir"], "search", "search_index.json")
+    index = json.loads(file.read_text("utf-8"))
+    index["docs"] = [entry for entry in index["docs"] if entry["location"].partition("#")[0] in titles]
+    for entry in index["docs"]:
+        entry["title"] = titles.get(entry["location"], entry["title"])
+    write(file, json.dumps(index))

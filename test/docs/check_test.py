@@ -4,6 +4,7 @@ import os
 import subprocess
 import sys
 import tempfile
+import textwrap
 import unittest
 
 import pytest
@@ -172,6 +173,28 @@ class DocumentationChecks(unittest.TestCase):
     def test_reports_unexpected_output(self):
         self.write("README.md", README.replace("word...\n", "sword...\n"))
         self.expect("does not match the expected output", "commands")
+
+    def test_blocks_can_be_indented_in_a_list(self):
+        step = "```shell\ncat <<END\na\n  b\nEND\n```\n<!-- prints -->\n```text\na\n  b\n```\n"
+        self.write("README.md", README + "\n1. Step\n\n" + textwrap.indent(step, "    "))
+        code, output = self.run_checks("commands")
+        self.assertEqual(code, 0, output)
+
+    def test_expected_output_includes_stderr_only_on_request(self):
+        blocks = "```shell\necho a >&2\necho b\nfalse\n```\n<!-- prints -->\n```text\na\nb\n```\n"
+        self.write("README.md", README + "\n<!-- run: errors, exit 1 -->\n" + blocks)
+        code, output = self.run_checks("links", "commands")
+        self.assertEqual(code, 0, output)
+        self.write("README.md", README + "\n<!-- run: exit 1 -->\n" + blocks)
+        self.expect("does not match the expected output", "commands")
+
+    def test_a_block_is_repeated_only_on_request(self):
+        third_try = 'echo >>tries; [ "$(wc -l <tries)" = 3 ]'
+        self.append_block(third_try, "<!-- run: repeat -->")
+        code, output = self.run_checks("links", "commands")
+        self.assertEqual(code, 0, output)
+        self.append_block(third_try)
+        self.expect("this block exited with 1", "commands")
 
     def test_reports_a_server_that_exits(self):
         where = self.append_block("echo no; exit 3", "<!-- run: server 127.0.0.1:1/ -->")

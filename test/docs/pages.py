@@ -8,6 +8,8 @@ A directive is an HTML comment on the line above a code block. It controls how s
   <!-- run: eth0 -->                  create a network interface eth0 first
   <!-- run: needs PROGRAM -->         skip the block if PROGRAM is not installed
   <!-- run: exit N -->                the block must exit with code N
+  <!-- run: errors -->                the expected output includes stderr, in the order of writing
+  <!-- run: repeat -->                repeat the block until its exit code and output are as expected
   <!-- excerpt: WHY -->               do not run the block, for the reason given
   <!-- prints -->                     this text block is the expected output of the previous block; a
                                       line "..." matches any lines, "..." within a line any characters
@@ -33,7 +35,7 @@ class Finding(str):
 
 
 class Block:
-    """A fenced code block. `line` is the line number of its opening fence."""
+    """A fenced code block. `line` is the line number of its opening fence, whose indentation `lines` omit."""
 
     def __init__(self, line, language, directive):
         self.line = line
@@ -70,16 +72,16 @@ class Page:
         with open(file, encoding="utf-8") as text:
             lines = text.read().splitlines()
         self.length = len(lines)
-        fence, paragraph = "", []
+        fence, indentation, paragraph = "", "", []
         for number, line in enumerate(lines, 1):
             match = FENCE.match(line)
             if fence:
                 if match and match[1] == fence and not match[2].strip():
                     fence = ""
                 else:
-                    self.blocks[-1].lines.append(line)
+                    self.blocks[-1].lines.append(line.removeprefix(indentation))
             elif match:
-                fence = match[1]
+                fence, indentation = match[1], line[:match.start(1)]
                 directive = DIRECTIVE.match(lines[number - 2].strip()) if number > 1 else None
                 self.blocks.append(Block(number, match[2].strip(), directive and directive.groups()))
             elif line.strip():

@@ -32,7 +32,8 @@ SHELL = """\
 [ ! -f {state} ] || . {state}
 trap 'code=$?; {{ export -p; printf "cd %q\\n" "$PWD"; }} >{state}; exit $code' EXIT
 set -eE -o pipefail
-trap 'echo "(exit code $? of: $BASH_COMMAND)" >&2' ERR
+exec {{diagnostics}}>&2
+trap 'echo "(exit code $? of: $BASH_COMMAND)" >&$diagnostics' ERR
 {text}
 """
 
@@ -182,8 +183,18 @@ class PageRunner:
                           f"{last_lines(output)}")
 
     def run(self, block, where, expected):
+        """Calls run_once(), and for a `repeat` block does so until that has no finding or the time is up."""
+        deadline = time.monotonic() + BLOCK_TIMEOUT_S
+        found = list(self.run_once(block, where, expected))
+        while found and "repeat" in block.run_options() and time.monotonic() < deadline:
+            time.sleep(0.2)
+            found = list(self.run_once(block, where, expected))
+        yield from found
+
+    def run_once(self, block, where, expected):
         """Runs a block to completion. `expected` is the Block with its expected output, or None."""
-        process, output = self.start(block.text)
+        redirection = "exec 2>&1\n" if "errors" in block.run_options() else ""
+        process, output = self.start(redirection + block.text)
         found = list(self.wait_for_exit(process, output, where, [int(block.run_options().get("exit") or 0)]))
         yield from found
         if not found and expected and not output_pattern(expected.lines).fullmatch(read_output(output)):

@@ -65,6 +65,8 @@ def check_installation(heading, pattern, version, final_check):
     with fresh_machine(artifact(pattern), artifact("SHA256SUMS")) as system:
         output = system.sh("".join(documented("Verifying the files") + documented(heading)))
         assert f"graftd {version}" in output.splitlines(), output
+        assert system.sh("graftd demo -- sh -ec 'graftd client put a b; graftd chaos kill leader; graftd client get a'"
+                         " 2>/dev/null").endswith("\nb\n")
         system.sh("systemd-run -p Type=notify graftd node -id node0 /root/data; graftd client put color blue")
         assert system.sh("graftd client get color") == "blue\n"
         system.sh(final_check)
