@@ -218,7 +218,7 @@ SUITES = [
           ("static",), targets=()),
     Suite("no-threads", "simulation", "all end-to-end tests without I/O threads",
           pytest_suite("no-threads", "test/e2e", WORKERS, environment=NO_THREADS), ("e2e",), targets=E2E_PROGRAMS),
-    Suite("sim-full", "simulation", "up to 12,600 simulator seeds", ctest_jobs("sim-full"), targets=SIMULATORS),
+    Suite("sim-full", "simulation", "up to 14,600 simulator seeds", ctest_jobs("sim-full"), targets=SIMULATORS),
     Suite("mutants", "simulation", "injected bugs that the scenarios or the simulator must catch",
           ctest_jobs("mutants"), preset="mutants", targets=("graftd_sim", "graftd_scenarios", "scenarios_test")),
     Suite("upgrade", "compatibility", "a rolling upgrade from the commit in test/previous-release.txt",

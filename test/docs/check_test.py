@@ -207,6 +207,14 @@ class DocumentationChecks(unittest.TestCase):
         code, output = self.run_checks("commands")
         self.assertEqual(code, 0, output)
 
+    def test_stopping_a_server_keeps_later_variables_and_the_directory(self):
+        server = "```shell\npython3 -m http.server --bind 127.0.0.1 8001\n```\n"
+        self.write("README.md", f"{README}\n<!-- run: server 127.0.0.1:8001/ -->\n{server}\n"
+                                "```shell\nexport WORD=later\ncd /usr\n```\n"
+                                '<!-- run: stop -->\n```shell\n[ "$WORD $PWD" = "later /usr" ]\n```\n')
+        code, output = self.run_checks("commands")
+        self.assertEqual(code, 0, output)
+
     def test_a_block_cannot_modify_the_host(self):
         self.append_block("touch /usr/graftd-was-here")
         self.expect("Read-only file system", "commands")

@@ -30,7 +30,7 @@ OUTPUT_LINES_MAX = 12  # lines of output shown with a finding
 # The script around each block. It passes exported variables and the working directory to the next block.
 SHELL = """\
 [ ! -f {state} ] || . {state}
-trap 'code=$?; {{ export -p; printf "cd %q\\n" "$PWD"; }} >{state}; exit $code' EXIT
+trap 'code=$?; {{ export -p; printf "cd %q\\n" "$PWD"; }} >{next_state}; exit $code' EXIT
 set -eE -o pipefail
 exec {{diagnostics}}>&2
 trap 'echo "(exit code $? of: $BASH_COMMAND)" >&$diagnostics' ERR
@@ -123,11 +123,15 @@ class PageRunner:
             if name not in ("build", ".git"):
                 os.symlink(os.path.join(self.root, name), os.path.join(self.tree, name))
 
-    def start(self, text):
-        """Starts a shell script. Returns the process and the path of its stdout; stderr is PATH.errors."""
+    def start(self, text, is_server=False):
+        """Starts a shell script. Returns the process and the path of its stdout; stderr is PATH.errors.
+
+        A server does not pass on its variables and directory, because they are stale by the time it exits.
+        """
         self.outputs += 1
         output = os.path.join(self.directory, f"{self.outputs}.out")
-        script = SHELL.format(state=os.path.join(self.directory, "state"), text=text)
+        state = os.path.join(self.directory, "state")
+        script = SHELL.format(state=state, next_state=os.devnull if is_server else state, text=text)
         with open(output, "wb") as out, open(output + ".errors", "wb") as errors:
             process = subprocess.Popen(["bash", "-c", script], cwd=self.tree, stdout=out,
                                        stderr=errors, stdin=subprocess.DEVNULL,
@@ -136,7 +140,7 @@ class PageRunner:
 
     def run_server(self, block, where):
         """Starts a `server` or `once` block and waits until it is ready. Then stops a `once` block."""
-        process, output = self.start(block.text)
+        process, output = self.start(block.text, is_server=True)
         options = block.run_options()
         url = options.get("once") or options["server"]
         url = url if url.startswith("https://") else "http://" + url

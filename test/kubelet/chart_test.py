@@ -240,6 +240,20 @@ def test_replacing_a_lost_volume(release):
         release.follow("delete pvc/data-graftd-0")
 
 
+def test_moving_a_data_directory_aside(release):
+    release.install()
+    release.wait_for_voters()
+    with release.under_writes():
+        # A member refuses to start on a directory of a later format.
+        release.shell("kubectl exec graftd-0 -- sh -c 'cd /var/lib/graftd/data/member; rm members; "
+                      "printf 9 | dd of=identity bs=1 seek=30 conv=notrunc'")
+        release.shell("kubectl delete --now pod/graftd-0")
+        wait("the refusal", lambda: "has format 9" in log_of("graftd-0"))
+        for step in ("kubectl logs graftd-0", "kubectl debug", "flock", "pod/rescue pod/graftd-0"):
+            release.follow(step)
+    release.shell("kubectl exec graftd-0 -- test -f /var/lib/graftd/data.old/member/raft.db")
+
+
 def test_recovering_from_a_lost_quorum(release):
     release.install()
     release.wait_for_voters()
@@ -247,6 +261,7 @@ def test_recovering_from_a_lost_quorum(release):
     with release.under_writes() as writer:
         pass
     assert set(writer.acknowledged) <= release.read()
+    release.follow("members -local")
     release.follow("-force-new-cluster")
     release.wait_for_voters()
     with release.under_writes():
