@@ -298,6 +298,11 @@ class Session {
       if (archive.spans().back().segments.empty()) {
         throw HistoryBreak("files were missing");
       }
+      // The writer continues the highest number, which may belong to an abandoned branch.
+      const std::vector<store::archive::Span>& spans = archive.spans();
+      if (spans.size() > 1 && are_branches(spans[spans.size() - 2], spans.back())) {
+        throw HistoryBreak("the directory had two branches of the archive");
+      }
       return store::archive::read_tail(archive);
     });
   }

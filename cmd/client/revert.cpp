@@ -90,17 +90,39 @@ class Revert {
     }
   }
 
-  // Both cases are normal after a restore, so they are not errors.
+  // With -yes, the operator would read the warning about another cluster too late. After a restore,
+  // the archive also has a generation of the new cluster.
+  void reject_unrelated_archive(store::archive::Archive& archive, std::uint64_t cluster_id) const {
+    const auto is_of_cluster = [&](const store::archive::Span& span) {
+      return archive.first_header(span).cluster_id == cluster_id;
+    };
+    const auto loses_value = [](const viz::revert::Step& step) {
+      return step.skipped.empty() && step.mod_revision != 0;
+    };
+    if (options_.is_confirmed && std::ranges::any_of(plan_.steps, loses_value) &&
+        std::ranges::none_of(archive.spans(), is_of_cluster)) {
+      throw std::runtime_error(fmt::format(
+          "{} has never recorded cluster {:x}, whose existing keys would change; check -from and "
+          "-endpoints, and if they are right, omit -yes and confirm the preview",
+          archive.path(),
+          cluster_id));
+    }
+  }
+
+  // Both warnings are normal after a restore.
   void check_origin(store::archive::Archive& archive, const store::archive::Moment& moment) {
-    etcdserverpb::RangeRequest request;
-    request.set_key(plan_.steps.empty() ? "" : plan_.steps.front().key);
     const std::uint64_t archived = archive.first_header(*moment.span).cluster_id;
-    if (!request.key().empty() && archived != 0 &&
-        client_.call<etcdserverpb::RangeResponse>("KV/Range", request).header().cluster_id() !=
-            archived) {
-      plan_.notes.insert(fmt::format(
-          "WARNING: That moment is from another cluster ({:x}); check -from and -endpoints.",
-          archived));
+    if (!plan_.steps.empty() && archived != 0) {
+      etcdserverpb::RangeRequest request;
+      request.set_key(plan_.steps.front().key);
+      const std::uint64_t cluster_id =
+          client_.call<etcdserverpb::RangeResponse>("KV/Range", request).header().cluster_id();
+      if (cluster_id != archived) {
+        reject_unrelated_archive(archive, cluster_id);
+        plan_.notes.insert(fmt::format(
+            "WARNING: That moment is from another cluster ({:x}); check -from and -endpoints.",
+            archived));
+      }
     }
     if (moment.span != &archive.spans().back()) {
       plan_.notes.insert(fmt::format("That revision is from about {}, before a gap: {}.",

@@ -13,6 +13,7 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <ostream>
 #include <stdexcept>
 
@@ -43,13 +44,31 @@ void print_backup_summary(Context& context,
   }
 }
 
+struct Source {
+  HostPort endpoint;
+  bool is_healthy = false;
+};
+
+// Returns the endpoints, the healthy ones first. A member without a leader sends its local data.
+std::vector<Source> rank_sources(cli::ClusterClient& cluster) {
+  const std::vector<cli::HttpResult> results = cluster.get_from_each(
+      cluster.endpoints(), "/health?exclude=NOSPACE", std::chrono::seconds(3));
+  std::vector<Source> sources;
+  for (std::size_t i = 0; i < results.size(); ++i) {
+    sources.push_back(
+        {cluster.endpoints()[i], results[i].has_value() && results[i]->status == 200});
+  }
+  std::stable_partition(sources.begin(), sources.end(), std::mem_fn(&Source::is_healthy));
+  return sources;
+}
+
 // Downloads a backup from the first endpoint that delivers a complete and valid one.
 int save_snapshot(Context& context, const std::string& path) {
   http::Request request;
   request.method = "GET";
   request.target = "/v1/snapshot";
   std::string errors;
-  for (const HostPort& endpoint : context.cluster.endpoints()) {
+  for (const auto& [endpoint, is_healthy] : rank_sources(context.cluster)) {
     store::PrivateFileWriter file(path);
     const cli::HttpResult result =
         cli::make_node_client(endpoint, std::chrono::seconds(1))
@@ -65,6 +84,10 @@ int save_snapshot(Context& context, const std::string& path) {
       const store::InputFile saved(file.flush());
       const SnapshotFile snapshot(saved.bytes(), SnapshotFile::Checksum::require);
       file.commit();
+      if (!is_healthy) {
+        context.streams.err << "graftd client: the backup may be stale, because "
+                            << to_string(endpoint) << " has failed its health check\n";
+      }
       print_backup_summary(context, path, snapshot.summary());
       return 0;
     } catch (const store::etcd::CorruptFileError& error) {

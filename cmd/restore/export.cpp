@@ -10,6 +10,7 @@
 #include "core/json_writer.hpp"
 #include "core/time_format.hpp"
 #include "store/archive/state.hpp"
+#include "store/archive/verify.hpp"
 #include "store/etcd/fence.hpp"
 #include "store/private_file.hpp"
 #include "store/state/earlier_layout.hpp"
@@ -196,6 +197,67 @@ void reject_file_inside(const std::string& directory, const std::string& file) {
   }
 }
 
+// A database of etcd differs from a backup in that it does not end with a checksum.
+void reject_overwriting_data(const std::string& file) {
+  std::error_code ignored;
+  if (files::is_regular_file(file, ignored) && !files::is_empty(file, ignored) &&
+      !store::archive::is_intact_base(file)) {
+    throw cli::UsageError(file + " exists and is not a backup; choose another file");
+  }
+}
+
+// Returns the records of a base's users, roles and authentication settings, or nullopt if they are
+// unreadable. Damage to a base that an export does not need must not make it fail.
+std::optional<std::string> read_auth_records(const std::string& base_path) {
+  try {
+    const store::InputFile input(base_path);
+    const store::etcd::BoltFile bolt(input.bytes());
+    std::string records;
+    for (const char* bucket : {"auth", "authRoles", "authUsers"}) {
+      bolt.for_each(bucket, [&](auto key, auto value) { records.append(key).append(value); });
+    }
+    return records;
+  } catch (const std::runtime_error&) {
+    return std::nullopt;
+  }
+}
+
+// Returns a warning if the source may have had other users at `moment` than its base has.
+std::optional<std::string> users_warning(const store::archive::Archive& archive,
+                                         const store::archive::Moment& moment) {
+  const store::archive::ArchiveFile& base = *moment.base;
+  const std::optional<std::string> records = read_auth_records(archive.path_of(base));
+  for (const store::archive::ArchiveFile& later : archive.files()) {
+    if (!later.is_base || later.time <= base.time) {
+      continue;
+    }
+    const std::optional<std::string> later_records = read_auth_records(archive.path_of(later));
+    if (later_records && later_records != records) {
+      return fmt::format(
+          "The users, roles or authentication settings changed between {0} and {1}, and this file "
+          "has the earlier ones. For the later ones, with the keys of that time, use -at {1}",
+          format_rfc3339_us(base.time),
+          format_rfc3339_us(later.time));
+    }
+    if (later.to != moment.revision) {
+      break;
+    }
+  }
+  return std::nullopt;
+}
+
+void warn_about_users(const store::archive::Archive& archive,
+                      const store::archive::Moment& moment,
+                      const store::archive::When& at) {
+  if (at.revision ? moment.base->to >= *at.revision : moment.base->time > *at.time) {
+    std::cerr << "graftd export: No snapshot precedes that moment, so the users, roles and "
+                 "authentication settings are from a later time. Check them.\n";
+  }
+  if (const std::optional<std::string> warning = users_warning(archive, moment)) {
+    std::cerr << "graftd export: " << *warning << "\n";
+  }
+}
+
 // Clients may have seen any revision in the archive, some that it has missed, and those of an
 // earlier restore. The bump follows the clock in order to pass them all.
 int export_archive(const ExportFlags& flags, const cli::Invocation& invocation) {
@@ -203,6 +265,7 @@ int export_archive(const ExportFlags& flags, const cli::Invocation& invocation) 
   cli::Progress progress(invocation.streams, "Reading " + invocation.operands[0]);
   store::archive::Archive archive(invocation.operands[0], progress.callback());
   reject_file_inside(archive.path(), file);
+  reject_overwriting_data(file);
   const store::archive::Moment moment = archive.find(flags.at);
   store::PrivateFileWriter output(file);
   const std::size_t keys =
@@ -219,6 +282,9 @@ int export_archive(const ExportFlags& flags, const cli::Invocation& invocation) 
   const std::string time = format_rfc3339_us(moment.time);
   const std::string users_time = format_rfc3339_us(moment.base->time);
   std::cerr << (moment.caveat.empty() ? "" : "graftd export: " + moment.caveat + "\n");
+  if (!flags.at.is_latest()) {
+    warn_about_users(archive, moment, flags.at);
+  }
   if (flags.at.is_latest() && archive.spans().size() > 1) {
     std::cerr << fmt::format(
         "graftd export: This state follows a gap, because {}. For the state before that, add -at "
@@ -294,6 +360,7 @@ int run_export(const ExportFlags& flags, const cli::Invocation& invocation) {
         member));
   }
   reject_file_inside(member, file);
+  reject_overwriting_data(file);
   store::PrivateFileWriter output(file);
   boost::json::array losses;
   const FinalState state = read_state(member, file, flags, losses);

@@ -32,6 +32,18 @@ bool covers(const Span& span, const When& when) {
                               *when.time <= span.back().time);
 }
 
+// A change of the users does not advance the revision, so a base at `revision` itself can have
+// users from long after that revision was written.
+Moment moment_of_write(const Span& span, Revision revision) {
+  Moment moment = moment_in(span, revision);
+  if (revision > span.first_revision()) {
+    moment.base = moment_in(span, revision.prev()).base;
+  } else {
+    moment.base = span.bases.front();
+  }
+  return moment;
+}
+
 }  // namespace
 
 Moment moment_in(const Span& span, Revision revision, std::optional<WallInstant> time) {
@@ -114,8 +126,8 @@ Archive::Archive(std::string path, Progress progress)
   }
   spans_ = find_spans(files_);
   for (std::size_t i = 1; i < spans_.size(); ++i) {
-    if (Span& span = spans_[i - 1];
-        !span.bases.empty() && first_header(spans_[i]).refutes_previous) {
+    if (Span& span = spans_[i - 1]; !span.bases.empty() && !are_branches(span, spans_[i]) &&
+                                    first_header(spans_[i]).refutes_previous) {
       std::erase_if(span.segments,
                     [&](const ArchiveFile* file) { return file > span.bases.back(); });
     }
@@ -258,7 +270,11 @@ Moment Archive::find(const When& when) {
     if (!covers(span, when)) {
       continue;
     }
-    Moment moment = when.revision ? moment_in(span, *when.revision) : find_time(span, *when.time);
+    if (found && !when.revision && are_branches(*found->span, span)) {
+      continue;  // The older branch was recording at that time; this one caught up later.
+    }
+    Moment moment =
+        when.revision ? moment_of_write(span, *when.revision) : find_time(span, *when.time);
     if (found && digest_at(*this, *found) != digest_at(*this, moment)) {
       throw ArchiveError(fmt::format(
           "{0} is ambiguous, because the source had different keys in two generations; give {1}the "
@@ -269,7 +285,10 @@ Moment Archive::find(const When& when) {
           found->base->generation,
           moment.base->generation));
     }
-    found = std::move(moment);
+    // A later span can have the revision in the history of its base, but with later users.
+    if (!found || !when.revision) {
+      found = std::move(moment);
+    }
   }
   if (!found) {
     throw_missing(when);
@@ -378,6 +397,9 @@ std::string Archive::describe_gap_before(const Span& span) {
   const ArchiveFile& before = (&span - 1)->back();
   if (before.archive_id() != span.front().archive_id()) {
     return "an archiver began in an empty directory";
+  }
+  if (are_branches(*(&span - 1), span)) {
+    return "the archiver's directory was rolled back, or two archivers share this copy";
   }
   const std::string reason = first_header(span).reason;
   return reason.empty() ? "files are missing" : escape_controls(reason);

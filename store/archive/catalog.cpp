@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <deque>
 #include <filesystem>
 #include <map>
 #include <tuple>
@@ -61,10 +62,61 @@ std::vector<ArchiveFile> list_once(const std::string& directory) {
     end = std::max(end, file.time);
   }
   std::ranges::sort(files, {}, [&](const ArchiveFile& file) {
-    return std::tuple(
-        ends.find(file.archive_id())->second, std::string_view(file.generation), file.number);
+    return std::tuple(ends.find(file.archive_id())->second,
+                      std::string_view(file.generation),
+                      file.number,
+                      file.time);
   });
   return files;
+}
+
+// A file, and its place in a span.
+struct Link {
+  const ArchiveFile* file = nullptr;
+  const Link* previous = nullptr;
+  // Span::front() and Span::back() of the span that ends with `file`.
+  const ArchiveFile* front = file;
+  const ArchiveFile* back = file;
+  bool is_continued = false;
+};
+
+// The archiver publishes a base only after the segments have reached its revision.
+bool continues(const ArchiveFile& file, const Link& link) {
+  if (file.is_base) {
+    return link.front->from <= file.to && file.to <= link.back->to;
+  }
+  return file.from == link.back->to && (link.back->is_base || link.back->time <= file.time);
+}
+
+// Returns the link that `file` continues, among those with the preceding number, or nullptr. Only
+// their times distinguish branches that are at the same revision.
+Link* find_predecessor(std::deque<Link>& links, const ArchiveFile& file) {
+  const auto rank = [&](const Link& link) {
+    return std::pair(link.is_continued, std::chrono::abs(file.time - link.file->time));
+  };
+  const auto nearest = std::find_if(links.rbegin(), links.rend(), [&](const Link& link) {
+    return link.file->number != file.number;
+  });
+  Link* best = nullptr;
+  for (auto link = nearest; link != links.rend(); ++link) {
+    if (link->file->generation != file.generation || link->file->number != nearest->file->number) {
+      break;
+    }
+    if (continues(file, *link) && (best == nullptr || rank(*link) < rank(*best))) {
+      best = &*link;
+    }
+  }
+  return best;
+}
+
+Span span_ending_with(const Link& last) {
+  Span span;
+  for (const Link* link = &last; link != nullptr; link = link->previous) {
+    (link->file->is_base ? span.bases : span.segments).push_back(link->file);
+  }
+  std::ranges::reverse(span.bases);
+  std::ranges::reverse(span.segments);
+  return span;
 }
 
 }  // namespace
@@ -142,19 +194,38 @@ Revision Span::changes_after() const {
   return bases.empty() ? front().from : std::min(first_revision(), front().from);
 }
 
-// The archiver publishes a base only after the segments have reached its revision.
+bool are_branches(const Span& a, const Span& b) {
+  return a.front().archive_id() == b.front().archive_id() && a.front().number <= b.back().number &&
+         b.front().number <= a.back().number;
+}
+
 std::vector<Span> find_spans(std::span<const ArchiveFile> files) {
-  std::vector<Span> spans;
+  std::deque<Link> links;
   for (const ArchiveFile& file : files) {
-    const auto continues = [&](const Span& span) {
-      return span.back().generation == file.generation &&
-             (file.is_base ? span.front().from <= file.to && file.to <= span.back().to
-                           : file.from == span.back().to);
-    };
-    if (spans.empty() || !continues(spans.back())) {
-      spans.emplace_back();
+    Link link{.file = &file};
+    if (Link* previous = find_predecessor(links, file)) {
+      previous->is_continued = true;
+      link.previous = previous;
+      if (file.is_base || !previous->front->is_base) {
+        link.front = previous->front;
+      }
+      if (file.is_base && !previous->back->is_base) {
+        link.back = previous->back;
+      }
     }
-    (file.is_base ? spans.back().bases : spans.back().segments).push_back(&file);
+    links.push_back(link);
+  }
+  std::vector<Span> spans;
+  for (const Link& link : links) {
+    if (link.is_continued) {
+      continue;
+    }
+    // An abandoned branch can have higher numbers than the current one.
+    Span span = span_ending_with(link);
+    const auto newer = std::ranges::find_if(spans, [&](const Span& other) {
+      return are_branches(span, other) && span.back().time < other.back().time;
+    });
+    spans.insert(newer, std::move(span));
   }
   return spans;
 }

@@ -52,7 +52,8 @@ std::string next_generation(const std::string& previous, std::uint64_t random);
 std::vector<ArchiveFile> list_files(const std::string& directory);
 
 // Files of one generation whose revisions are consecutive. A generation has several spans only if
-// files are missing. A span without a base has changes, but no state that could be restored.
+// files are missing or it has branches. A span without a base has changes, but no state that could
+// be restored.
 struct Span {
   std::vector<const ArchiveFile*> bases{};     // Oldest first.
   std::vector<const ArchiveFile*> segments{};  // Oldest first.
@@ -76,6 +77,10 @@ struct Span {
     return !bases.empty() && first_revision() <= revision && revision <= back().to;
   }
 };
+
+// Returns true if two spans use the same file numbers. An archiver whose directory was rolled back
+// uses numbers again, and a copy then has both branches. Each includes the files before the fork.
+bool are_branches(const Span& a, const Span& b);
 
 // Groups the result of list_files(), which must outlive the spans.
 std::vector<Span> find_spans(std::span<const ArchiveFile> files);

@@ -49,13 +49,17 @@ std::vector<std::string> find_missing_files(Archive& archive) {
               ? fmt::format("the file {:010} is", expected)
               : fmt::format("the files {:010} to {:010} are", expected, file.number - 1),
           archive.path_of(file)));
-    } else if (!is_first && file.number <= previous->number) {
-      problems.push_back(
-          fmt::format("{} repeats a number, so two archivers have continued the same "
-                      "files; give each archiver its own directory and copy",
-                      archive.path_of(file)));
     }
     previous = &file;
+  }
+  // Another branch can have the number of a missing file.
+  const Span& latest = archive.spans().back();
+  const auto begins_earlier = [&](const Span& span) {
+    return are_branches(span, latest) && span.front().generation == latest.front().generation &&
+           span.front().number < latest.front().number;
+  };
+  if (latest.bases.empty() && std::ranges::any_of(archive.spans(), begins_earlier)) {
+    problems.push_back("files are missing before " + archive.path_of(latest.front()));
   }
   return problems;
 }

@@ -113,9 +113,13 @@ class GenerationsOfGraftd(ReplacedSource):
         for flags in ((), ("-accept-cluster", "1234")):
             self.assertEqual(archive.start(*flags).process.wait(DEADLINE_S), 1)
         self.assertEqual(file_hashes(archive.path), before)
-        preview = run("client", "-endpoints", archive.endpoints, "revert", "-from", archive.path, "-to", 7, "a")
-        self.assertIn("from another cluster", preview.stdout)
+        revert = ("client", "-endpoints", archive.endpoints, "revert", "-from", archive.path, "-to", 7)
+        self.assertIn("from another cluster", run(*revert, "a").stdout)
+        self.assertIn("has never recorded", run(*revert, "a", "-yes").stderr)
+        run(*revert, "b", "-yes").check_returncode()
+        self.assertEqual(values_of(self.source), {"a": "other", "b": "old"})
         archive.accept_cluster().catch_up().stop()
+        run(*revert, "a", "-yes").check_returncode()
         archive.start()  # The flag is needed only once.
         self.assert_complete(generations=2)
         self.assertRegex(archive.status().stdout, r"because cluster \w+ replaced cluster")

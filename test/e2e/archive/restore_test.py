@@ -10,7 +10,7 @@ import threading
 
 from e2e.archive.archive_case import BUMPS, ArchiveCase, compact, delete, keys_at, now, restore, values_of
 from harness import ETCD, GRAFTD, real_etcdutl, wait_until
-from harness.archive import output, revision_of
+from harness.archive import output, revision_of, run
 from harness.gateway import Client, Rejected
 
 
@@ -162,6 +162,35 @@ class RestoreFromGraftd(ArchiveCase):
             Client(member, ("kept", "password")).attempt("kv/put", key=b"app/key")
             for login in (("gone", "password"), None):
                 self.assertRaises(Rejected, Client(member, login).attempt, "kv/put", key=b"app/key")
+
+    def test_a_revision_has_the_users_from_before_it_was_written(self):
+        source, archive = self.start_source()
+        source.add_user("app", "password", b"app/")
+        archive.start("-base-interval", "300ms").catch_up()
+        good = source.put(b"key")
+        archive.wait_base(good)
+        export = ("export", archive.path, f"{archive.path}.db", "-at")
+        self.assertEqual(run(*export, good).stderr, "")
+        archive.stop()
+        source.add_user("intruder", "password", b"app/")
+        archive.start("-base-interval", "300ms").wait_base()
+        archive.catch_up().stop()
+        self.assertEqual(self.restored(GRAFTD, good).call("auth/user/list")["users"], ["app"])
+        later = re.search(r"settings changed between .* use -at (\S+)", run(*export, good).stderr)[1]
+        self.assertEqual(self.restored(GRAFTD, later).call("auth/user/list")["users"], ["app", "intruder"])
+        self.assertIn("from a later time", run(*export, 1).stderr)
+        # The first base of a later archive has that revision too.
+        second = self.new_archive(self.cluster, "second").start().catch_up().stop()
+        shutil.copytree(second.path, archive.path, dirs_exist_ok=True)
+        self.assertEqual(self.restored(GRAFTD, good).call("auth/user/list")["users"], ["app"])
+
+    def test_an_export_does_not_overwrite_a_database(self):
+        _, archive = self.start_source()
+        file = archive.start().catch_up().stop().export()
+        size = os.path.getsize(file) - 32  # A database has no checksum.
+        os.truncate(file, size)
+        self.assertIn("is not a backup", run("export", archive.path, file).stderr)
+        self.assertEqual(os.path.getsize(file), size)
 
     def follow_printed_command(self, tool, program, execute):
         source, archive = self.start_source()

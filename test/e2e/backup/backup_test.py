@@ -65,6 +65,24 @@ class Backups(unittest.TestCase):
         other.kill()
         self.assertIn(marker, follower.request("GET", "/v1/snapshot").body)
 
+    def test_a_member_without_a_leader_is_the_last_choice_and_causes_a_warning(self):
+        self.cluster.client("put", "a", "1")
+        self.cluster.client("snapshot", "save", self.file)
+        isolated = self.cluster.wait_leader()
+        for node in self.cluster.nodes:
+            if node is not isolated:
+                node.kill()
+        wait_until("the loss of the leader", lambda: not isolated.is_leader())
+        saved = isolated.client("snapshot", "save", self.file)
+        self.assertEqual(saved.returncode, 0, saved.stderr)
+        self.assertIn(b"may be stale", saved.stderr)
+        healthy = self.start_restored_node()
+        healthy.client("put", "b", "2")
+        endpoints = f"127.0.0.1:{isolated.http_port},127.0.0.1:{healthy.http_port}"
+        saved = run_graftd("client", "-endpoints", endpoints, "snapshot", "save", self.file)
+        self.assertIn(b"has 2 keys", saved.stdout)
+        self.assertEqual(saved.stderr, b"")
+
     def test_a_restored_cluster_has_a_new_id_and_accepts_members(self):
         self.cluster.client("put", "a", "1")
         self.cluster.client("snapshot", "save", self.file)
