@@ -48,17 +48,20 @@ void Formation::update_registration(const View& view,
   }
   const bool was_registered = !registration_.addresses.empty();
   const std::string expected = peer_address();
-  registration_ = {index,
-                   is_committed,
-                   configuration.find(settings_.name)->peer_addresses(),
-                   is_alone_in(configuration, settings_.name)};
+  const Member& self = *configuration.find(settings_.name);
+  registration_ = {
+      index, is_committed, self.peer_addresses(), is_alone_in(configuration, settings_.name)};
   if (registration_.addresses.front() == old_address_) {
     return;
   }
   if (is_committed) {
     old_address_.reset();
   }
-  const bool is_witness = was_current_ || (view.has_leader && view.has_recovered && !is_committed);
+  // An old directory may receive the move together with its own uncommitted readmission.
+  const Member* known = known_members_.find(settings_.name);
+  const bool is_readmitted = known != nullptr && known->min_incarnation < self.min_incarnation;
+  const bool may_be_update = !is_committed && !is_readmitted;
+  const bool is_witness = was_current_ || (view.has_leader && view.has_recovered && may_be_update);
   if (view.is_running && !is_witness && was_registered && !is_registered(expected)) {
     is_in_place_ = false;
   }

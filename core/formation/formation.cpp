@@ -106,12 +106,12 @@ Survey Formation::begin_survey(Instant now, const View& view) {
 
 // While it catches up, a node passes through configurations from before it was added.
 void Formation::on_configuration(const View& view) {
+  update_registration(view, view.configuration, view.configuration_index, view.is_committed);
   const bool is_listed = lists_store(view.configuration, view);
   was_listed_ = was_listed_ || is_listed;
   if (is_listed || (known_members_.members.empty() && !is_restored())) {
     known_members_ = view.configuration;
   }
-  update_registration(view, view.configuration, view.configuration_index, view.is_committed);
   std::erase_if(moves_, [&](const auto& move) {
     const Member* member = known_members_.find(move.first);
     return member == nullptr || member->raft_address != move.second.from;
@@ -282,6 +282,12 @@ void Formation::apply(Instant now, const View& view, const Decision& decision) {
     // After a restart, the leader could overwrite the entries, if they are no longer known to be
     // committed.
     record_.stage = Record::Stage::diverged;
+  } else if (decision.rule == Rule::evicted && record_.stage == Record::Stage::ordinary) {
+    // A supervisor could otherwise revive the old cluster while the forced member restarts.
+    record_.stage = Record::Stage::evicted;
+  }
+  if (decision.rule == Rule::ignore_force) {
+    record_.has_forced = true;  // A leftover flag must not take effect during a later outage.
   }
   if (decision.rule == Rule::joined || decision.rule == Rule::repair) {
     record_.lineage = evidence.lineage;

@@ -85,7 +85,7 @@ struct Settings {
   // If true, a node needs no reserved place to join, and can replace a member that lost its data.
   bool joins_freely = false;
   Duration join_timeout{};  // How long a node that can create no cluster looks for one.
-  bool force = false;       // Force a new cluster, unless that was done since this was last false.
+  bool force = false;       // Force a new cluster if the quorum is lost. See Record::has_forced.
   ClusterId confirmed_cluster{};  // Force a new cluster in any case if the store is of this one.
   // The members of etcd whose data a conversion may leave behind, by name.
   std::vector<std::string> abandoned{};

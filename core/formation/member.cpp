@@ -61,6 +61,24 @@ bool leads_other_voters(const Report& leader,
          2 * current.size() > leader.configuration.voters().size();
 }
 
+// Returns a report which shows that the cluster works without this node, or null. A majority that
+// runs counts too, because this node may have been its leader until a moment ago.
+const Report* find_quorum(const View& view, const std::vector<Report>& reports) {
+  std::set<NodeId> running;
+  for (const Report& other : reports) {
+    if (other.cluster != view.cluster || !other.is_established) {
+      continue;
+    }
+    if (view.configuration.is_voter(other.node)) {
+      running.insert(other.node);
+    }
+    if (other.is_current || 2 * running.size() > view.configuration.voters().size()) {
+      return &other;
+    }
+  }
+  return nullptr;
+}
+
 }  // namespace
 
 // The readable configuration may be old or empty, so only the leader's counts.
@@ -131,7 +149,11 @@ Decision Formation::decide_as_member(const View& view, const Reports& reports) c
   if (!view.is_running && settings_.confirmed_cluster == view.cluster) {
     return {Rule::force};
   }
-  if (!view.is_running && settings_.force && !record_.has_forced) {
+  if (record_.stage == Record::Stage::evicted) {
+    return {Rule::evicted};
+  }
+  const Report* quorum = find_quorum(view, reports);
+  if (!view.is_running && settings_.force && !record_.has_forced && quorum == nullptr) {
     return check_force(reports, find_better_logs(view, reports)).value_or(Decision{Rule::force});
   }
   if (const std::optional<Decision> conflict = check_membership(view, reports)) {
@@ -154,7 +176,10 @@ Decision Formation::decide_as_member(const View& view, const Reports& reports) c
   if (view.is_running) {
     return find_warning(view, reports);
   }
-  return {settings_.force && !has_just_forced_ ? Rule::ignore_force : Rule::run};
+  if (settings_.force && !has_just_forced_) {
+    return {Rule::ignore_force, quorum != nullptr ? *quorum : Report{}};
+  }
+  return {Rule::run};
 }
 
 // As in etcd, a force removes the other members, which would otherwise keep accepting writes. But a
@@ -172,7 +197,7 @@ std::optional<Decision> Formation::check_replaced(const View& view, const Report
     const Member* member = known_members_.find(other.node);
     const bool was_member =
         member != nullptr && member->storage_id == other.storage_id && !is_dialer(other.endpoint);
-    if (was_member && other.has_just_forced) {
+    if (was_member && (other.has_just_forced || record_.stage == Record::Stage::evicted)) {
       return Decision{Rule::evicted, other};
     }
     const bool is_outlived = std::ranges::count(record_.outlived, other.cluster) > 0;

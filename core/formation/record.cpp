@@ -85,7 +85,7 @@ std::optional<Record> decode_record(std::string_view bytes) {
     member = read_unstarted_member(in);
   }
   // The comparison verifies the checksum.
-  const bool is_valid = in.ok() && record.stage <= Record::Stage::converted &&
+  const bool is_valid = in.ok() && record.stage <= Record::Stage::evicted &&
                         encode_record(record) == bytes &&
                         (!record.is_forcing || !record.lineage.forced_from.empty());
   return is_valid ? std::optional(record) : std::nullopt;

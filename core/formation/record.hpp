@@ -40,6 +40,7 @@ struct Record {
     diverged,    // The store has committed entries that its cluster has lost.
     converting,  // etcd's files still have the data. A store is incomplete, and must be deleted.
     converted,   // The store's cluster is forming. While the store is empty, etcd's files count.
+    evicted,     // A member has replaced the store's cluster by force.
   };
 
   Stage stage = Stage::ordinary;
@@ -47,7 +48,8 @@ struct Record {
   // The node belongs to an established cluster, whatever its store contains, and even if it
   // has lost that. It never starts over without data.
   bool has_seen_cluster = false;
-  bool has_forced = false;  // Settings::force was applied, and has been set at every start since.
+  // Settings::force was applied or ignored, and has been set at every start since.
+  bool has_forced = false;
   // A force may have been interrupted. The store's cluster ID shows whether it took effect.
   bool is_forcing = false;
   // Forced copies beside which this cluster has had a leader, and conversions whose store this node

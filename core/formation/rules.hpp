@@ -67,7 +67,7 @@ enum class Rule : std::uint8_t {
   await_log,                 // A reachable member has not read its log yet, or is forced first.
   better_log,                // A reachable member has writes that this node lacks.
   force,                     // The operator has asked for it, and has not had it yet.
-  ignore_force,              // The operator has already had it. The node runs.
+  ignore_force,              // It was used before, or the quorum is not lost. The node runs.
   force_needs_confirmation,  // It was ignored, and the cluster has no leader.
 
   // A member whose log or one of whose small files is damaged.
@@ -80,7 +80,7 @@ enum class Rule : std::uint8_t {
   stay,              // Nothing speaks against the running replica.
   suspect,           // A rule applies, but has not applied for long enough.
   outdated,          // The store is a copy from when this node was the only voter.
-  evicted,           // A member has just replaced this cluster by force.
+  evicted,           // This node has seen a member replace this cluster by force.
   replaced,          // This cluster was replaced by force earlier, and has no leader.
   outlive,           // It was replaced earlier, but has a leader, so that force was abandoned.
   removed,           // The cluster has removed this node.

@@ -82,6 +82,8 @@ class Release:
     def wait_for_voters(self, count=3):
         wait("the rollout", lambda: attempt(run, "kubectl", "rollout", "status", "--timeout=1m", "statefulset/graftd"))
         wait(f"a cluster of {count} voters", lambda: attempt(self.roles) == ["voter"] * count)
+        verdict = f"{count} of {count} voters work normally"
+        wait("a good status", lambda: verdict in attempt(self.client, "graftd-0", "status", "-cluster"))
 
     def wait_for_archive(self, key):
         wait(f"{key} in the archive", lambda: key in attempt(
@@ -249,23 +251,33 @@ def test_moving_a_data_directory_aside(release):
                       "printf 9 | dd of=identity bs=1 seek=30 conv=notrunc'")
         release.shell("kubectl delete --now pod/graftd-0")
         wait("the refusal", lambda: "has format 9" in log_of("graftd-0"))
-        for step in ("kubectl logs graftd-0", "kubectl debug", "flock", "pod/rescue pod/graftd-0"):
+        for step in ("kubectl logs graftd-0", "kubectl debug", "flock", "--now pod/rescue"):
             release.follow(step)
     release.shell("kubectl exec graftd-0 -- test -f /var/lib/graftd/data.old/member/raft.db")
 
 
-def test_recovering_from_a_lost_quorum(release):
+@pytest.mark.parametrize("survivor, others", [("graftd-0", "{1,2}"), ("graftd-2", "{0,1}")])
+def test_recovering_from_a_lost_quorum(release, survivor, others):
+    def adapted(text):
+        return release.block(text).replace("graftd-0", survivor).replace("{1,2}", others)
+
+    def cluster_id():
+        return re.search(r'"cluster":"(\w+)"', release.shell("set +o pipefail\n" + adapted("members -local")))[1]
+
     release.install()
     release.wait_for_voters()
     # The writer pauses, because a forced member may lack the last writes before the loss.
     with release.under_writes() as writer:
         pass
     assert set(writer.acknowledged) <= release.read()
-    release.follow("members -local")
-    release.follow("-force-new-cluster")
-    release.wait_for_voters()
+    old_id = cluster_id()
+    release.shell(f"OLD_ID={old_id}\n" + adapted("-confirm-force"))
+    new_id = cluster_id()
+    release.wait_for_voters()  # Every member has now started with the flag.
     with release.under_writes():
         assert set(writer.acknowledged) <= release.read()
+        release.follow("extraArgs=[]")
+    assert cluster_id() == new_id != old_id
 
 
 def test_restoring_from_the_archive(release):

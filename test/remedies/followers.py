@@ -129,7 +129,11 @@ def delete_damaged_file(cluster, advice):
 
 
 def start_others_and_replace(cluster, advice):
-    advice.says("start the other members and move")
+    advice.says("start the other members and restart this node; only if it still does not join, move")
+    yield from start_others_and_rejoin(cluster, advice)
+
+
+def start_others_and_rejoin(cluster, advice):
     advice.member.halt()
     for member in [other.boot() for other in cluster.others(advice.member)]:
         member.header()
@@ -303,7 +307,7 @@ def force_named_member(cluster, advice):
 
 
 def force_and_lose_writes(cluster, advice):
-    accept_loss(cluster, advice, "to lose (those|the later) writes")
+    accept_loss(cluster, advice, "lose (those|the later) writes")
     force(cluster, advice.member, *advice.member.last_flags, advice.says(r"(?:add|set) (\S+=\S+)"))
 
 
@@ -325,7 +329,7 @@ def confirm_force(cluster, advice):
 def go_back_to_this_copy(cluster, advice):
     cluster.named(advice.says(r"(\S+) (?:already )?runs cluster .* stop that cluster")).halt()
     if cluster.force_flag in advice.member.last_flags:
-        force(cluster, advice.member, cluster.force_flag)
+        force(cluster, advice.member, cluster.force_flag, *re.findall(r"and add (\S+=\w+)", advice.text))
     else:
         force_named_member(cluster, Advice(advice.member.boot()).read("only if no majority is left"))
 

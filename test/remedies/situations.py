@@ -533,6 +533,15 @@ def returns_after_a_force(cluster):
     return Advice(second.boot())
 
 
+def restarted_after_an_eviction(cluster):
+    first, second = cluster.form(2)
+    cluster.stop()
+    first.boot(cluster.force_flag).header()
+    second.boot().wait_exit()
+    first.halt()
+    return Advice(second.boot(cluster.force_flag))
+
+
 def force_flag_left_in_place(cluster):
     member, = cluster.form(1)
     member.boot(cluster.force_flag).write()

@@ -19,6 +19,7 @@ using formation::Rule;
 struct Facts {
   bool always = true;
   bool has_evidence;
+  bool lacks_evidence;
   bool is_peer_starting;
   bool can_peer_create;
   bool is_name_taken;
@@ -51,12 +52,14 @@ constexpr std::string_view refusal = "cannot start";
 constexpr std::string_view removal = "this node was removed from the cluster";
 constexpr std::string_view already_forced =
     "{peer} runs cluster {other}, which has already replaced {cluster} by force, so this directory "
-    "is out of date; {replace}, or stop that cluster to go back to this copy and lose the later "
-    "writes; {keep}";
+    "is out of date; {replace}, or stop that cluster and add {confirmation} to go back to this "
+    "copy and lose the later writes; {keep}";
+constexpr std::string_view replacement = "another cluster has replaced this one by force";
 constexpr std::string_view lost_store =
     "{directory} belonged to a cluster but does not have its data, so this node will not create an "
-    "empty cluster; start the other members and {replace}; if none has the data, move the "
-    "directory aside, and restore a backup or start without data";
+    "empty cluster; start the other members and restart this node; only if it still does not join, "
+    "{replace}; if none has the data, move the directory aside, and restore a backup or start "
+    "without data";
 constexpr std::string_view etcd_wait = "waiting for the other members of the etcd cluster";
 constexpr std::string_view etcd_difference = "the members of the etcd cluster have different data";
 constexpr std::string_view misplaced = "this node is not at its registered peer address";
@@ -288,20 +291,19 @@ constexpr Text texts[] = {
      "waiting for the cluster",
      "{address} is starting too, and may have to go first; see its log"},
     {Rule::better_log,
-     &Facts::has_peer_leader,
-     refusal,
-     "{peer} at {address} has a better log, which {force} would discard, and its cluster has a "
-     "leader; remove that flag or, to lose the later writes, add {confirmation}",
-     exit_rejected},
-    {Rule::better_log,
      &Facts::always,
      refusal,
      "{peer} at {address} has writes that this member lacks, which {force} would discard; use that "
      "flag on {peer} instead or, to lose those writes, add {confirmation}",
      exit_rejected},
     {Rule::ignore_force,
+     &Facts::has_evidence,
+     "ignoring the force flag because the quorum is not lost",
+     "{force} would stop {peer} and the other members, which run without this one; remove that "
+     "flag or, to lose the later writes, add {confirmation}"},
+    {Rule::ignore_force,
      &Facts::always,
-     "ignoring the force flag because it was already applied",
+     "ignoring the force flag because it counts only once",
      "remove {force} from the configuration"},
     {Rule::force_needs_confirmation,
      &Facts::has_evidence,
@@ -311,7 +313,7 @@ constexpr Text texts[] = {
     {Rule::force_needs_confirmation,
      &Facts::always,
      "no leader, and the force flag was ignored",
-     "{force} was applied at an earlier start and has no effect now; if the other members are "
+     "{force} was set at an earlier start and has no effect now; if the other members are "
      "permanently lost, restart this one with {confirm}={cluster}"},
     {Rule::outdated,
      &Facts::always,
@@ -319,12 +321,19 @@ constexpr Text texts[] = {
      "{directory} is an old copy from when {name} was the only voter, but {peer} at {address} has "
      "a later membership; {replace}; {keep}",
      exit_rejected},
+    {Rule::evicted,
+     &Facts::lacks_evidence,
+     replacement,
+     "{name} was removed when a new cluster was forced from {cluster}; to rejoin, {replace}; only "
+     "if all other members are stopped for good, add {confirmation} to go back to this copy and "
+     "lose the later writes; {keep}",
+     exit_rejected},
     {Rule::evicted, &Facts::wants_force, refusal, already_forced, exit_rejected},
     {Rule::evicted, &Facts::always, removal, "{peer} has replaced that cluster with {force}"},
     {Rule::replaced, &Facts::wants_force, refusal, already_forced, exit_rejected},
     {Rule::replaced,
      &Facts::always,
-     "another cluster has replaced this one by force",
+     replacement,
      "{peer} at {address} runs cluster {other}, which was forced from {cluster}; if that was a "
      "mistake, stop it and start this node again; otherwise {replace}; {keep}",
      exit_rejected},
@@ -390,6 +399,7 @@ Explanation template_for(const formation::Decision& decision,
                          const Options& options) {
   const Facts facts{
       .has_evidence = !decision.evidence.node.text.empty(),
+      .lacks_evidence = decision.evidence.node.text.empty(),
       .is_peer_starting = decision.evidence.is_starting,
       .can_peer_create = decision.evidence.can_create,
       .is_name_taken = decision.evidence.configuration.contains(options.id),

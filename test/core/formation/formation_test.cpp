@@ -186,6 +186,25 @@ TEST_CASE("a converter that gives way to another cluster keeps asking that clust
                            forced.endpoint) == 1);
 }
 
+TEST_CASE("a force is ignored while a majority of the voters is electing a leader") {
+  View member{.cluster = {"old"}, .storage_id = {1}, .has_data = true};
+  for (const char* name : {"a", "b", "c"}) {
+    member.configuration.members[{name}].role = MemberRole::voter;
+  }
+  const auto running = [](const std::string& name) {
+    return Report{
+        .node = {name}, .cluster = {"old"}, .is_established = true, .endpoint = {name + ":2380"}};
+  };
+  const auto decide = [&](const std::vector<Report>& reports) {
+    Settings settings = settings_of("a", "abc");
+    settings.force = true;
+    Formation formation(settings, {});
+    return decide_after_listening(formation, reports, member);
+  };
+  CHECK(decide({running("b"), running("c")}) == Rule::ignore_force);
+  CHECK(decide({running("b"), running("b")}) == Rule::force);
+}
+
 TEST_CASE("of two members with equal logs that are forced at once, only one goes ahead") {
   const View member{.cluster = {"old"}, .storage_id = {1}, .has_data = true};
   const auto make_forced = [](const std::string& name) {

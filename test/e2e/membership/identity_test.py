@@ -372,6 +372,25 @@ class Bootstrap(unittest.TestCase):
             cluster.wait_voters(3)
             self.assertEqual(cluster.nodes[0].get("a").json(), {"a": "1"})
 
+    def test_a_joiner_does_not_report_an_earlier_rejoin_of_its_leader(self):
+        with Cluster(4) as cluster:
+            wiped, second, third, joiner = cluster.nodes
+            wiped.start()
+            for node in (second, third):
+                node.start("-join", http_addresses([wiped]))
+            cluster.wait_voters(3)
+            for number in range(10):  # The joiner receives the old configuration well before the new one.
+                self.assertEqual(wiped.put(f"k{number}", "x" * 500_000).status, 200)
+            wiped.kill()
+            shutil.rmtree(wiped.directory)
+            wiped.start("-join", http_addresses([second]))
+            wait_until("the rejoin", lambda: "member promoted member=node0" in second.log())
+            wait_until("the transfer", lambda: second.client("leader", "transfer", wiped.id).returncode == 0)
+            joiner.start("-join", http_addresses([wiped]))
+            wait_until("the promotion", lambda: "node2,node3\n" in joiner.log())
+            self.assertIn("voters=node0,node1,node2,node3\n", joiner.log())
+            self.assertNotIn("peer connection rejected", joiner.log())
+
     def test_force_new_cluster_takes_effect_only_once(self):
         with Cluster(1) as cluster:
             node = cluster.nodes[0].start()
@@ -455,6 +474,61 @@ class Bootstrap(unittest.TestCase):
             for node in others:
                 self.assertNotIn("older copy", node.stderr())
 
+    def test_a_rollout_of_the_force_flag_forces_nothing_even_in_a_later_outage(self):
+        with Cluster(3) as cluster:
+            cluster.start()
+            before = cluster.wait_leader().status()["cluster"]
+            for node in reversed(cluster.nodes):
+                cluster.wait_caught_up()
+                node.kill()
+                self.assertEqual(wait_until("the start", node.start("-force-new-cluster").status)["cluster"], before)
+                self.assertIn("the quorum is not lost", node.stderr())
+            for node in cluster.nodes:
+                node.kill()
+            alone = cluster.nodes[0].start("-force-new-cluster")
+            self.assertEqual(wait_until("the start", alone.status)["cluster"], before)
+
+    def test_evicted_members_do_not_revive_their_cluster_while_the_forced_member_is_down(self):
+        with Cluster(3) as cluster:
+            cluster.start()
+            cluster.wait_caught_up()
+            first, *others = cluster.nodes
+            confirmation = "-confirm-force=" + first.status()["cluster"]
+            first.terminate()
+            first.start(confirmation)
+            for node in others:
+                self.assertEqual(node.process.wait(15), 0)
+            first.terminate()
+            for node in (others[0].start(), others[1].start("-force-new-cluster")):
+                self.assertEqual(node.process.wait(15), 4)
+                self.assertIn("was removed when a new cluster was forced", node.stderr())
+
+    def test_a_force_that_names_the_old_cluster_can_be_given_to_every_node(self):
+        with Cluster(3) as cluster:
+            flags = ["-peers", http_addresses(cluster.nodes)]
+            for node in cluster.nodes:
+                node.start(*flags)
+            cluster.wait_voters(3)
+            *lost, survivor = cluster.nodes
+            self.assertEqual(survivor.put("a", "1").status, 200)
+            cluster.wait_caught_up()
+            flags.append("-confirm-force=" + survivor.status()["cluster"])
+            for node in cluster.nodes:
+                node.kill()
+            for node in lost:
+                shutil.rmtree(node.directory)
+            clusters = set()
+            for _ in range(2):
+                for node in cluster.nodes:
+                    node.start(*flags)
+                cluster.wait_voters(3)
+                for node in cluster.nodes:
+                    wait_until("the key", lambda: node.status() and node.get("a").status == 200)
+                    clusters.add(node.status()["cluster"])
+                for node in cluster.nodes:
+                    node.kill()
+            self.assertEqual(len(clusters), 1)
+
     def test_a_force_beside_better_logs_needs_a_confirmation_and_then_evicts_their_members(self):
         with Cluster(3) as cluster:
             cluster.start()
@@ -462,7 +536,8 @@ class Bootstrap(unittest.TestCase):
             first, *others = cluster.nodes
             first.terminate()
             self.assertEqual(cluster.wait_leader().put("a", "1").status, 200)
-            self.assertEqual(first.start("-force-new-cluster").process.wait(15), 4)
+            wait_until("the start", first.start("-force-new-cluster").status)
+            first.terminate()
             confirmation = "-confirm-force=" + others[0].status()["cluster"]
             self.assertIn(confirmation, first.stderr())
             first.start("-force-new-cluster", confirmation)

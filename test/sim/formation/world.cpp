@@ -539,7 +539,11 @@ void World::on_send(Node& node, const raft::Message& message) {
                               .to_storage_id = to->node->disk().storage_id(),
                               .expected_storage_id = expected};
     if (accepts_message(endpoints, to->node->configuration(), received.body)) {
+      const Index before = to->node->replica().configuration_index();
       to->node->step(raft::ReceivedMessage{std::move(received), endpoints.from_storage_id});
+      if (to->is_running() && to->node->replica().configuration_index() != before) {
+        to->formation->on_configuration(view_of(*to));  // As LocalMember does.
+      }
     }
   });
 }
