@@ -58,7 +58,7 @@ std::string describe_errno(int error) {
     case EMFILE:
       return "too many files are open; raise the limit (ulimit -n, or LimitNOFILE)";
     case ELOOP:
-      return "it is a symbolic link; use the path it points to";
+      return "it is a symbolic link; use a bind mount instead";
     case ENOTDIR:
       return "it is a file, not a directory; use another path";
     default:
@@ -292,6 +292,42 @@ FileDescriptor DataDirectory::open_file(const std::string& name, int flags) cons
       openat(directory_.get(), name.c_str(), flags | O_NOFOLLOW | O_CLOEXEC, 0600));
 }
 
+FileDescriptor DataDirectory::create_file(const std::string& name, int flags) const {
+  FileDescriptor file = open_file(name, flags | O_CREAT);
+  if (file) {
+    return file;
+  }
+  const int error = errno;
+  if (is_displaced()) {
+    throw NoSpaceError(fmt::format("cannot create {}: its directory is gone", path_of(name)));
+  }
+  throw_io_error(path_of(name), error);
+}
+
+bool DataDirectory::is_displaced() const {
+  struct stat opened{};
+  struct stat named{};
+
+  if (!directory_ || fstat(directory_.get(), &opened) != 0) {
+    return false;
+  }
+  if (stat(real_path_.c_str(), &named) != 0) {
+    return errno == ENOENT || errno == ENOTDIR;
+  }
+  return named.st_dev != opened.st_dev || named.st_ino != opened.st_ino;
+}
+
+// Unlike stat(), this asks for no timestamps, which would make the file's next write update them.
+std::uint64_t DataDirectory::inode_of(const std::string& name) const {
+  struct statx info{};
+
+  if (!directory_ ||
+      statx(directory_.get(), name.c_str(), AT_SYMLINK_NOFOLLOW, STATX_INO, &info) != 0) {
+    return 0;
+  }
+  return info.stx_ino;
+}
+
 bool DataDirectory::contains(const std::string& name) const {
   struct stat info{};
 
@@ -348,8 +384,8 @@ std::shared_ptr<File> DataDirectory::open_for_reading(const std::string& name) c
 }
 
 std::shared_ptr<File> DataDirectory::create_for_writing(const std::string& name) {
-  FileDescriptor file = open_file(name, O_RDWR | O_CREAT | O_EXCL);
-  if (!file || fsync_no_eintr(file.get()) != 0) {
+  FileDescriptor file = create_file(name, O_RDWR | O_EXCL);
+  if (fsync_no_eintr(file.get()) != 0) {
     throw_io_error(path_of(name), errno);
   }
   sync_directory();
@@ -360,8 +396,8 @@ void DataDirectory::create_empty(const std::string& name) { create_for_writing(n
 
 void DataDirectory::replace(const std::string& name, std::string_view bytes) {
   const std::string temp_name = name + ".new";
-  const FileDescriptor file = open_file(temp_name, O_WRONLY | O_CREAT | O_TRUNC);
-  if (!file || !write_all(file.get(), bytes) || fsync_no_eintr(file.get()) != 0) {
+  const FileDescriptor file = create_file(temp_name, O_WRONLY | O_TRUNC);
+  if (!write_all(file.get(), bytes) || fsync_no_eintr(file.get()) != 0) {
     throw_io_error(path_of(temp_name), errno);
   }
   rename(temp_name, name);

@@ -150,6 +150,13 @@ class DataDirectory {
   // resolved. Use it to open a Database, which rejects paths with symbolic links.
   std::string real_path_of(std::string_view name) const;
 
+  // Returns true if the directory was deleted, moved or replaced, so that the next start would not
+  // find what is written now. The stores then behave as on a full disk.
+  bool is_displaced() const;
+  // Returns the inode number of the file `name`, or 0 if there is none. While a file is open, no
+  // other file gets its number, so a change shows that it was deleted or replaced.
+  std::uint64_t inode_of(const std::string& name) const;
+
   // Returns true if a file, subdirectory or symbolic link called `name` exists.
   virtual bool contains(const std::string& name) const;
   // Returns the size of the file `name` in bytes, or 0 if it does not exist or cannot be examined.
@@ -189,6 +196,7 @@ class DataDirectory {
   // Opens a file without following a symbolic link. On failure, returns an invalid descriptor and
   // leaves errno set.
   FileDescriptor open_file(const std::string& name, int flags) const;
+  FileDescriptor create_file(const std::string& name, int flags) const;
   void sync_directory();
 
   std::string path_;

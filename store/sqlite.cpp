@@ -7,6 +7,7 @@
 
 #include <cerrno>
 #include <string>
+#include <sys/statvfs.h>
 #include <system_error>
 
 namespace graftd::store {
@@ -55,6 +56,14 @@ bool has_failed_read(sqlite3* handle) {
   return false;
 }
 
+// If SQLite cannot create a journal, it tries to open it for reading, which overwrites errno.
+bool lacks_inodes(sqlite3* handle) {
+  const char* path = sqlite3_db_filename(handle, "main");
+  struct statvfs info{};
+
+  return path != nullptr && statvfs(path, &info) == 0 && info.f_files > 0 && info.f_favail == 0;
+}
+
 SqliteError make_error(sqlite3* handle, int code) {
   if (handle != nullptr && code == SQLITE_CORRUPT && has_failed_read(handle)) {
     code = SQLITE_IOERR_CORRUPTFS;
@@ -69,7 +78,7 @@ SqliteError make_error(sqlite3* handle, int code) {
   message += ")";
   int error = 0;
   if (handle != nullptr && is_os_error(code)) {
-    error = system_errno(handle);
+    error = code == SQLITE_CANTOPEN && lacks_inodes(handle) ? ENOSPC : system_errno(handle);
     message += error == 0 ? "" : ", " + std::generic_category().message(error);
   }
   return {code, message, error};
@@ -107,8 +116,8 @@ bool SqliteError::suggests_damage() const {
 }
 
 bool SqliteError::is_no_space() const {
-  return code_ == SQLITE_FULL ||
-         (code_ == SQLITE_IOERR_WRITE && (system_error_ == ENOSPC || system_error_ == EDQUOT));
+  return code_ == SQLITE_FULL || ((code_ == SQLITE_IOERR_WRITE || code_ == SQLITE_CANTOPEN) &&
+                                  (system_error_ == ENOSPC || system_error_ == EDQUOT));
 }
 
 void Database::Close::operator()(sqlite3* handle) const { sqlite3_close_v2(handle); }

@@ -293,11 +293,27 @@ http::Response RunningNode::chaos(const http::Request& request) {
 
 LogWriterThread::Callbacks RunningNode::log_writer_callbacks() {
   const auto check_space = [this](bool out_of_space) {
-    if (const std::optional<replica::DiskSpaceChange> change = disk_space_.check(out_of_space)) {
+    const bool is_displaced = directory_.is_displaced();
+    if (is_displaced) {
+      logging::log_persistent_warning(
+          "data directory was deleted or moved; not voting or acknowledging entries",
+          {{"data_dir", options_.data_directory},
+           {"hint",
+            "this process may have the last copy of the data, so take a backup with `graftd client "
+            "snapshot save` before you stop it"}});
+    }
+    if (const auto change =
+            disk_space_.check(out_of_space || is_displaced, snapshot_writer_.is_blocked())) {
       is_disk_short_ = change->space != DiskSpace::enough;
       snapshot_writer_.set_disk_short(is_disk_short_);
-      asio::post(loop_, [this, change] {
-        operator_log_.on_disk_space_change(*change, net::instant_now());
+      asio::post(loop_, [this, change, is_displaced] {
+        if (!is_displaced) {
+          operator_log_.on_disk_space_change(*change, net::instant_now());
+        }
+        if (const std::optional<std::uint64_t> free_bytes = disk_space_.free_bytes()) {
+          report_.disk_free_bytes =
+              static_cast<std::int64_t>(std::min<std::uint64_t>(*free_bytes, json_safe_limit));
+        }
         replica_loop_.step(*change);
         report_change_soon();
       });
@@ -648,7 +664,7 @@ DamageCallback RunningNode::damage_callback() {
 
 std::vector<Scrubber::Step> RunningNode::scrub_steps() {
   const auto memory = [this](std::uint64_t bytes, const Scrubber::Done& done) {
-    done(replica_.scrub(bytes));
+    done(bytes > 0 && replica_.scrub(bytes));
   };
   const auto log = [this](std::uint64_t bytes, const Scrubber::Done& done) {
     log_writer_.post([this, bytes, done] {

@@ -301,6 +301,9 @@ std::unique_ptr<Segment> open_segment(const DataDirectory& directory, std::uint6
       throw CorruptionError("it is a copy of " + segment_file(segment->row.segment));
     }
   });
+  for (const std::string& name : {segment_file(number), segment_file(number) + "-wal"}) {
+    segment->inodes[name] = directory.inode_of(name);
+  }
   return segment;
 }
 

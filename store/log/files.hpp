@@ -7,6 +7,7 @@
 #include "store/log/tables.hpp"
 #include "store/sqlite.hpp"
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -66,6 +67,7 @@ struct Segment {
   // True if the WAL had data but no complete transaction, because a crash interrupted the first
   // one.
   bool wal_is_torn = false;
+  std::map<std::string, std::uint64_t> inodes;  // Of the open database and WAL, by name.
 };
 
 // A log that has passed the startup checks, together with its contents.

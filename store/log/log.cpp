@@ -66,13 +66,26 @@ bool try_with_space(const std::function<void()>& write) {
 // Makes the next reads of the segment's database go to the device.
 void release_page_cache(const DataDirectory& directory, Segment& segment) {
   const std::string name = segment_file(segment.row.segment);
-  if (!directory.contains(name)) {
-    throw CorruptionError("it was deleted");
-  }
   if (segment.file == nullptr) {
     segment.file = directory.open_for_reading(name);
   }
   segment.file->release_cache();
+}
+
+// Describes an open file of the log that the next start would not find, if there is one.
+std::optional<std::string> find_displaced_file(const DataDirectory& directory,
+                                               const VerifiedLog& log) {
+  for (const Segment* segment : {log.current.get(), log.previous.get()}) {
+    if (segment == nullptr) {
+      continue;
+    }
+    for (const auto& [name, inode] : segment->inodes) {
+      if (directory.inode_of(name) != inode) {
+        return directory.path_of(name) + " was deleted or replaced";
+      }
+    }
+  }
+  return std::nullopt;
 }
 
 }  // namespace
@@ -86,12 +99,17 @@ struct LogStore::Impl {
     segment_bytes =
         wal_page_bytes * static_cast<std::uint64_t>(database().query_integer("PRAGMA page_count"));
     checkpoint_threshold = log->needs_checkpoint ? 0 : wal_pages_max;
+    create_synced_file();
+  }
+
+  void create_synced_file() {
     directory.remove(synced_file);
     try_with_space([&] {
       synced = directory.create_for_writing(synced_file);
       synced->write(0, encode_synced_file(log->identity.storage_id, row(), commit_index));
       synced->sync();  // Later writes change no metadata.
     });
+    synced_inode = directory.inode_of(synced_file);
     synced_writes = row().writes;
   }
 
@@ -159,6 +177,7 @@ struct LogStore::Impl {
   bool wal_is_new = false;
   bool is_identity_file_stale = false;  // It names the previous segment.
   std::shared_ptr<File> synced;         // Null if the disk was full at the start.
+  std::uint64_t synced_inode = 0;
   std::uint64_t synced_writes = 0;
 
   // A pass covers what the two segments had when it reached each of them.
@@ -335,9 +354,6 @@ bool LogStore::Impl::scrub_segment(Segment& segment, std::uint64_t bytes) {
   frames = std::min(frames, static_cast<std::size_t>(segment.database.wal_pages()));
   if (frames > 0) {
     const std::string name = segment_file(segment.row.segment) + "-wal";
-    if (!directory.contains(name)) {
-      throw CorruptionError("its write-ahead log was deleted");
-    }
     const std::size_t end = frames;
     frames -= std::min(frames, bytes / wal_page_bytes + 1);
     verify_wal_frames(*directory.open_for_reading(name), wal_page_bytes, frames, end);
@@ -580,8 +596,13 @@ void LogStore::write(const raft::LogWrite& write) {
 }
 
 bool LogStore::try_write(const raft::LogWrite& write) {
+  if (write.empty()) {
+    return true;
+  }
   try {
-    return write.empty() || impl_->commit(write);
+    if (impl_->directory.is_displaced() || !impl_->commit(write)) {
+      return false;
+    }
   } catch (const std::runtime_error& error) {
     if (const auto* sqlite = dynamic_cast<const SqliteError*>(&error);
         sqlite != nullptr && sqlite->suggests_damage() && !write.replaces_files) {
@@ -589,9 +610,16 @@ bool LogStore::try_write(const raft::LogWrite& write) {
     }
     abort_on_failed_write(impl_->path(), error);
   }
+  if (const auto damage = find_displaced_file(impl_->directory, *impl_->log)) {
+    throw CorruptionError(*damage);
+  }
+  return true;
 }
 
 void LogStore::release_space(Index saved) {
+  if (impl_->directory.is_displaced()) {
+    return;
+  }
   try {
     impl_->shrink(saved);
   } catch (const std::runtime_error& error) {
@@ -626,6 +654,22 @@ void LogStore::record_synced() {
 
 LogStore::ScrubResult LogStore::scrub(std::uint64_t bytes) {
   const VerifiedLog& log = *impl_->log;
+  if (impl_->directory.is_displaced()) {
+    return {};
+  }
+  if (const auto damage = find_displaced_file(impl_->directory, log)) {
+    return {true, *damage};
+  }
+  if (impl_->directory.inode_of(synced_file) != impl_->synced_inode) {
+    try {
+      impl_->create_synced_file();
+    } catch (const StoreError&) {
+      return {};  // The next step tries again.
+    }
+  }
+  if (bytes == 0) {
+    return {};
+  }
   const std::uint64_t newest = log.current->row.segment;
   const std::uint64_t oldest = impl_->needs_previous() ? newest - 1 : newest;
   std::optional<Impl::ScrubProgress>& progress = impl_->scrubbed;

@@ -144,7 +144,8 @@ class LogStore {
     bool is_repaired = false;  // Otherwise, damage needs a raft::LogWrite::replaces_files.
   };
 
-  // Verifies about the next `bytes` of the files.
+  // Verifies about the next `bytes` of the files. Even if that is 0, verifies that no open file
+  // was deleted or replaced.
   ScrubResult scrub(std::uint64_t bytes);
 
  private:

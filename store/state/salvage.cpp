@@ -7,6 +7,7 @@
 #include "store/log/files.hpp"
 #include "store/log/wal_check.hpp"
 #include "store/state/recovery.hpp"
+#include "store/state/state.hpp"
 #include "store/values/file_cell.hpp"
 
 #include <fmt/core.h>
@@ -30,8 +31,11 @@ struct Log {
   bool is_compacted = true;
 };
 
-Log read_log(DataDirectory& directory) {
+Log read_log(DataDirectory& directory, const LossCallback& on_loss) {
   const auto verified = log::open_and_verify_log(directory, log::read_node_id(directory));
+  if (const std::optional<LostWrites> lost = find_lost_writes(directory, *verified)) {
+    on_loss(lost->description);
+  }
   const Index last_index = log::last_position(verified->recovered).index;
   return {verified->identity,
           std::move(verified->recovered.entries),
@@ -219,7 +223,8 @@ SalvagedSegment salvage_segment(DataDirectory& directory, const std::string& nam
 Log salvage_log(DataDirectory& directory, Index first, const LossCallback& on_loss) {
   try {
     // If the log begins after `first`, its files may still have the compacted entries.
-    if (Log log = read_log(directory); log.last_index.value - log.entries.size() < first.value) {
+    if (Log log = read_log(directory, on_loss);
+        log.last_index.value - log.entries.size() < first.value) {
       return log;
     }
   } catch (const StoreError& error) {
@@ -441,9 +446,12 @@ kv::Snapshot read_copied_snapshot(DataDirectory& directory) {
 }  // namespace
 
 FinalState read_final_state(DataDirectory& directory) {
-  const Log log = read_log(directory);
+  const auto refuse = [](const std::string& loss) {
+    throw StoreError(loss +
+                     "; export another member, or accept the loss with `graftd export -salvage`");
+  };
+  const Log log = read_log(directory, refuse);
   const Position base{.index = {log.last_index.value - log.entries.size()}};
-  const auto refuse = [](const std::string& loss) { throw StoreError(loss); };
   if (!directory.contains("state.db") && base.index == Index{}) {
     return apply_log({}, log, true, refuse);
   }

@@ -12,13 +12,10 @@ constexpr std::int64_t scrubbed_row_bytes = 128;
 }  // namespace
 
 DatabaseScrub::DatabaseScrub(const DataDirectory& directory, Tables& tables)
-    : directory_(directory), tables_(tables), file_(directory.open_for_reading("state.db")) {}
+    : tables_(tables), file_(directory.open_for_reading("state.db")) {}
 
 // This runs last, because it cannot be split, and the pass has just cached the pages.
 void DatabaseScrub::verify_structure() {
-  if (!directory_.contains("state.db")) {
-    throw CorruptionError("it was deleted");
-  }
   verify_header(tables_.database, Journal::rollback);
   check_format(tables_.database);
   read_snapshot_row(tables_.statements.read_snapshot);

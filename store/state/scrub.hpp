@@ -8,7 +8,7 @@ namespace graftd::store::state {
 // Rereads an open state.db in steps, between which it may be written. Not thread-safe.
 class DatabaseScrub {
  public:
-  // The references must outlive this object. Destroying it releases SQLite's lock on the file.
+  // `tables` must outlive this object. Destroying it releases SQLite's lock on the file.
   DatabaseScrub(const DataDirectory& directory, Tables& tables);
 
   // Verifies about the next `bytes`, and returns true at the end of a pass. A pass covers the
@@ -26,7 +26,6 @@ class DatabaseScrub {
 
   void verify_structure();
 
-  const DataDirectory& directory_;
   Tables& tables_;
   const std::shared_ptr<File> file_;
 

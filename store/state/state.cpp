@@ -78,6 +78,18 @@ using Source = kv::SnapshotChunk::Source;
 constexpr const char* incoming_file = "incoming.db";
 // Hashing large values is this many times cheaper than decoding rows.
 constexpr std::uint64_t value_scrub_factor = 4;
+constexpr std::uint64_t rescue_step_bytes = 1 << 20;
+
+Configuration latest_configuration(const kv::SnapshotMetadata& saved,
+                                   const raft::RecoveredLog& log) {
+  Configuration latest = saved.configuration;
+  for (const Entry& entry : log.entries) {
+    if (entry.index > saved.position.index && is_configuration_entry(entry.payload)) {
+      latest = decode_configuration_entry(entry.payload).value_or(latest);
+    }
+  }
+  return latest;
+}
 
 // Returns what a member whose state.db is unreadable needs to wait for a repair, or nullopt if it
 // does not know of another voter.
@@ -92,12 +104,7 @@ std::optional<MembersFile> find_repairers(const DataDirectory& directory,
   if (position.index < log.base.index) {
     position = log.base;
   }
-  Configuration latest = file->metadata.configuration;
-  for (const Entry& entry : log.entries) {
-    if (entry.index > position.index && is_configuration_entry(entry.payload)) {
-      latest = decode_configuration_entry(entry.payload).value_or(latest);
-    }
-  }
+  const Configuration latest = latest_configuration(file->metadata, log);
   const std::size_t own_votes = latest.is_voter(identity.node) ? 1U : 0U;
   return latest.voters().size() > own_votes ? file : std::nullopt;
 }
@@ -155,10 +162,12 @@ struct StateStore::Impl {
     Current(Impl& store, Database opened, BlockUsage usage)
         : Tables(std::move(opened)),
           collector(statements, store.files, store.row.generation, std::move(usage)),
-          scrub(store.directory, *this) {}
+          scrub(store.directory, *this),
+          inode(store.directory.inode_of("state.db")) {}
 
     GarbageCollector collector;
     DatabaseScrub scrub;
+    std::uint64_t inode;
   };
 
   // A complete snapshot that is being written.
@@ -182,6 +191,8 @@ struct StateStore::Impl {
   std::uint64_t save(const kv::SharedSnapshotLoad& load);
   kv::Snapshot load_incoming(const kv::SnapshotLoad& load);
   void require_room(std::uint64_t bytes) const;
+  void rescue_values(const ValueFiles::ScrubResult& result, std::uint64_t bytes);
+  void rescue_displaced_values();
   bool scrub_values(std::uint64_t bytes);
   SnapshotRow write_metadata(Tables& tables,
                              std::uint64_t generation,
@@ -192,6 +203,9 @@ struct StateStore::Impl {
   void install_incoming();
   bool vacuum_step(bool keeps_spare_pages);
   bool scrub(std::uint64_t bytes);
+
+  // Returns true if some value files may belong to blocks that state.db does not have.
+  bool is_receiving() const { return incoming && incoming->tables != nullptr; }
 
   Database open_database(const char* name) const {
     return {directory.real_path_of(name), Journal::rollback, throttled_vfs()};
@@ -239,6 +253,9 @@ auto StateStore::Impl::guarded(const Action& action) {
 
 // Returns false if `action` has found the disk full. Its last transaction is then rolled back.
 bool StateStore::Impl::try_writing(const std::function<void()>& action) {
+  if (directory.is_displaced()) {
+    return false;
+  }
   try {
     action();
     return true;
@@ -540,14 +557,7 @@ void StateStore::Impl::install_incoming() {
 }
 
 // Values that can still be read need no other member.
-bool StateStore::Impl::scrub_values(std::uint64_t bytes) {
-  if (incoming && incoming->tables != nullptr) {
-    return false;  // Some files belong to blocks that state.db does not have.
-  }
-  const ValueFiles::ScrubResult result = files.scrub(bytes);
-  if (result.problem.empty()) {
-    return result.is_complete;
-  }
+void StateStore::Impl::rescue_values(const ValueFiles::ScrubResult& result, std::uint64_t bytes) {
   const auto move = [&] {
     require_room(bytes);
     move_values(current->statements, files, row.generation, result.endangered);
@@ -563,11 +573,49 @@ bool StateStore::Impl::scrub_values(std::uint64_t bytes) {
   if (result.has_unreadable) {
     throw DamageError(integrity::Fault::values, result.problem);
   }
+}
+
+// These values would be lost with the process, so they are all copied at once.
+void StateStore::Impl::rescue_displaced_values() {
+  std::string problem;
+  while (true) {
+    const ValueFiles::ScrubResult result = files.find_displaced(rescue_step_bytes);
+    if (result.problem.empty()) {
+      break;
+    }
+    rescue_values(result, rescue_step_bytes);
+    while (files.delete_unused_file()) {
+    }
+    problem = result.problem;
+  }
+  if (!problem.empty()) {
+    throw DamageError(integrity::Fault::state_file, problem, true);
+  }
+}
+
+bool StateStore::Impl::scrub_values(std::uint64_t bytes) {
+  if (is_receiving()) {
+    return false;
+  }
+  const ValueFiles::ScrubResult result = files.scrub(bytes);
+  if (result.problem.empty()) {
+    return result.is_complete;
+  }
+  rescue_values(result, bytes);
   throw DamageError(integrity::Fault::state_file, result.problem, true);
 }
 
 bool StateStore::Impl::scrub(std::uint64_t bytes) {
-  if (current == nullptr) {
+  if (current == nullptr || directory.is_displaced()) {
+    return false;
+  }
+  if (directory.inode_of("state.db") != current->inode) {
+    throw CorruptionError("it was deleted or replaced");
+  }
+  if (!is_receiving()) {
+    rescue_displaced_values();
+  }
+  if (bytes == 0) {
     return false;
   }
   if (!is_scrubbing_values) {
@@ -708,12 +756,32 @@ Stores open_stores(DataDirectory& directory,
   return {std::move(log), *std::move(state), std::move(snapshot), damage, knows_users};
 }
 
+std::optional<LostWrites> find_lost_writes(const DataDirectory& directory,
+                                           const log::VerifiedLog& log) {
+  if (log.incarnations.lost == Incarnation{}) {
+    return std::nullopt;
+  }
+  const MembersFile saved =
+      read_members_file(directory, log.identity.storage_id).value_or(MembersFile{});
+  const Configuration members = latest_configuration(saved.metadata, log.recovered);
+  const bool is_only_voter = members.voters() == std::vector{log.identity.node};
+  if (!log.loss.empty()) {
+    return LostWrites{log.loss, is_only_voter};
+  }
+  const Member* self = members.find(log.identity.node);
+  const bool was_removed = self == nullptr && !members.members.empty();
+  const bool was_readmitted = self != nullptr && self->min_incarnation > log.incarnations.lost;
+  if (was_removed || was_readmitted) {
+    return std::nullopt;
+  }
+  return LostWrites{"the log has lost fsynced writes", is_only_voter};
+}
+
 bool verify_stores(DataDirectory& directory,
-                   const NodeId& expected_node,
+                   const log::VerifiedLog& log,
                    std::uint64_t memory_max) {
-  const std::unique_ptr<log::VerifiedLog> log = log::open_and_verify_log(directory, expected_node);
-  const Position base = log->recovered.base;
-  const Position end = log::last_position(log->recovered);
+  const Position base = log.recovered.base;
+  const Position end = log::last_position(log.recovered);
   if (!directory.contains("state.db") && base.index == Index{}) {
     return end.index.value > 0;
   }
@@ -722,11 +790,11 @@ bool verify_stores(DataDirectory& directory,
   }
   try {
     const std::unique_ptr<VerifiedState> state =
-        open_and_verify_state(directory, log->identity, base, memory_max);
+        open_and_verify_state(directory, log.identity, base, memory_max);
     return end.index.value > 0 || state->row.metadata.position.index.value > 0;
   } catch (const DamagedFileError&) {
-    if (!can_replay(directory, log->identity, log->recovered) &&
-        !find_repairers(directory, log->identity, log->recovered)) {
+    if (!can_replay(directory, log.identity, log.recovered) &&
+        !find_repairers(directory, log.identity, log.recovered)) {
       throw;
     }
     return true;

@@ -46,6 +46,10 @@
 //
 // The replica decides when to take a snapshot and what it contains. See docs/internals/storage.md.
 
+namespace graftd::store::log {
+struct VerifiedLog;
+}  // namespace graftd::store::log
+
 namespace graftd::store::state {
 
 // The durable snapshot of one node's state machine, stored in the SQLite database state.db. Log
@@ -101,7 +105,8 @@ class StateStore {
   // disk is full. If `garbage_bytes_min` is 0, no garbage and no free page is kept.
   bool run_maintenance(std::uint64_t garbage_bytes_min = default_garbage_bytes_min);
 
-  // Verifies about the next `bytes` of the files, and returns true at the end of a pass.
+  // Verifies about the next `bytes` of the files, and returns true at the end of a pass. Even if
+  // `bytes` is 0, verifies that no open file was deleted or replaced.
   bool scrub(std::uint64_t bytes);
 
   // Returns why the first damaged value could not be read by open(), or an empty string.
@@ -142,12 +147,22 @@ Stores open_stores(DataDirectory& directory,
                    std::uint64_t memory_max = UINT64_MAX,
                    const std::function<bool(const std::string&)>& should_retry = {});
 
-// Runs the startup checks on the log and the snapshot in `directory` without changing any file,
+struct LostWrites {
+  std::string description;
+  bool is_only_voter = false;  // No other member can supply them.
+};
+
+// Returns nullopt unless `log` has lost fsynced writes, now or before an earlier start, and the
+// member has not caught up since.
+std::optional<LostWrites> find_lost_writes(const DataDirectory& directory,
+                                           const log::VerifiedLog& log);
+
+// Runs the startup checks on the snapshot that belongs to `log` without changing any file,
 // and therefore not on a snapshot whose last transaction was interrupted.
-// Throws the StoreError that would keep `expected_node` from starting. Returns true if the node has
+// Throws the StoreError that would keep the node from starting. Returns true if the node has
 // ever stored a log entry or a snapshot, which shows that it has been a member of a cluster.
 bool verify_stores(DataDirectory& directory,
-                   const NodeId& expected_node,
+                   const log::VerifiedLog& log,
                    std::uint64_t memory_max = UINT64_MAX);
 
 }  // namespace graftd::store::state

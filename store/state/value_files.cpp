@@ -75,6 +75,7 @@ void ValueFiles::adopt(BlockId block, ValueLocation location, const kv::Value& v
     const std::uint64_t size = directory_.file_size(name);
     files_[location.file] = {
         .file = directory_.contains(name) ? directory_.open_for_reading(name) : nullptr,
+        .inode = directory_.inode_of(name),
         .generation = block.generation,
         .size = size,
         .committed_size = size,
@@ -123,6 +124,7 @@ std::uint64_t ValueFiles::choose_file(std::uint64_t generation) {
   }
   const std::uint64_t number = ++last_number_;
   files_[number] = {.file = directory_.create_for_writing(value_file_name(number)),
+                    .inode = directory_.inode_of(value_file_name(number)),
                     .generation = generation,
                     .size_max = std::max(file_bytes_min, usage().file_bytes / 256)};
   return number;
@@ -165,6 +167,9 @@ void ValueFiles::finish_appending() {
   buffer_.append(padding, '\0');
   open.size += padding;
   write_buffer();
+  if (open.size >= open.size_max) {
+    open.file->truncate(open.size);  // XFS has preallocated as much again beyond the end.
+  }
   open.file->sync();
   appending_to_.reset();
 }
@@ -387,6 +392,33 @@ ValueFiles::ScrubResult ValueFiles::scrub(std::uint64_t bytes) {
   ScrubResult result = scrub_run(number, run);
   if (!result.endangered.empty() && !has_room(bytes)) {
     next_scrubbed_ = {number, run.front().offset};  // The pass waits here until they can be copied.
+  }
+  return result;
+}
+
+ValueFiles::ScrubResult ValueFiles::find_displaced(std::uint64_t bytes) {
+  ScrubResult result;
+  for (auto& [number, open] : files_) {
+    const std::string name = value_file_name(number);
+    if (open.file == nullptr || directory_.inode_of(name) == open.inode) {
+      continue;
+    }
+    open.size_max = 0;
+    for (const auto& [offset, block, value] : open.references) {
+      if (block == Reference::released || is_damaged(value)) {
+        continue;
+      }
+      result.problem = directory_.path_of(name) + " was deleted or replaced";
+      if (is_readable(value)) {
+        result.endangered[block].insert({number, offset});
+      } else {
+        result.has_unreadable = true;
+      }
+      if (value.size() >= bytes) {
+        return result;
+      }
+      bytes -= value.size();
+    }
   }
   return result;
 }

@@ -118,6 +118,9 @@ class ValueFiles {
 
   // Reads about the next `bytes` from the disk itself.
   ScrubResult scrub(std::uint64_t bytes);
+  // Returns the next values of an open file that was deleted or replaced, about `bytes` of them.
+  // Skips those that are known to be damaged. Nothing more is appended to such a file.
+  ScrubResult find_displaced(std::uint64_t bytes);
 
   // Returns true if `bytes` can be written, and leave some space for the log.
   bool has_room(std::uint64_t bytes) const;
@@ -155,6 +158,7 @@ class ValueFiles {
 
   struct OpenFile {
     std::shared_ptr<File> file;
+    std::uint64_t inode = 0;
     std::uint64_t generation = 0;
     std::uint64_t size = 0;  // Including what the current transaction has appended.
     std::uint64_t committed_size = 0;

@@ -121,7 +121,7 @@ TEST_CASE("symbolic links to the directory or inside it are not followed") {
   std::filesystem::create_directory(scratch / "real");
   std::filesystem::create_symlink(scratch / "real", scratch / "link");
   CHECK(open_error_at(scratch / "link") ==
-        "cannot use " + (scratch / "link") + ": it is a symbolic link; use the path it points to");
+        "cannot use " + (scratch / "link") + ": it is a symbolic link; use a bind mount instead");
   write_file_bytes(scratch / "victim", "precious");
   std::filesystem::create_symlink(scratch / "victim", scratch / "real/identity.new");
   DataDirectory directory(scratch / "real");

@@ -98,6 +98,16 @@ formation::View view_of_remains(const store::DataDirectory& directory,
   return view;
 }
 
+std::string lost_writes_remedy(const Options& options) {
+  return fmt::format("to continue without those writes, start it once with {}",
+                     options.name_of(Setting::force_new_cluster));
+}
+
+StartupError only_voter_error(const std::string& loss, const Options& options) {
+  return StartupError(1,
+                      loss + ", and this member is the only voter; " + lost_writes_remedy(options));
+}
+
 // The state of open_store().
 class Opener {
  public:
@@ -421,11 +431,8 @@ class Opener {
     }
     const std::string& loss = stored_->stores.log.loss();
     const std::string error = loss.empty() ? "the log has lost fsynced writes" : loss;
-    const std::string remedy =
-        fmt::format("to continue without those writes, start it once with {}",
-                    options_.name_of(Setting::force_new_cluster));
     if (view_.configuration.voters() == std::vector{options_.id}) {
-      throw StartupError(1, error + ", and this member is the only voter; " + remedy);
+      throw only_voter_error(error, options_);
     }
     if (!stored_->recovered.damage && !loss.empty()) {
       stored_->recovered.damage = {integrity::Fault::log_file, loss, true};
@@ -435,7 +442,7 @@ class Opener {
                         {"hint",
                          "start all voters. If no leader appears, stop them, choose the one with "
                          "the longest log and, " +
-                             remedy}});
+                             lost_writes_remedy(options_)}});
   }
 
   OpenedStore finish(const formation::Decision& decision) {
@@ -638,6 +645,7 @@ StoredFormation::StoredFormation(const Options& options, store::DataDirectory& d
 formation::Formation StoredFormation::start_machine() {
   const bool has_members =
       !etcd_database().empty() || saved_.etcd_member_id != 0 || saved_.has_chosen_members ||
+      saved_.stage == Record::Stage::evicted ||
       (saved_.stage == Record::Stage::ordinary && store::log::LogStore::exists(directory_));
   formation::Formation machine(make_formation_settings(options_, has_members), saved_);
   if (saved_.has_obsolete_store()) {
@@ -693,7 +701,12 @@ void check_store(const Options& options, store::DataDirectory& directory) {
   if (has_log) {
     const NodeId node =
         options.id.text.empty() ? store::log::LogStore::stored_node_id(directory) : options.id;
-    if (!store::state::verify_stores(directory, node, options.replica.store_memory_max) &&
+    const auto log = store::log::open_and_verify_log(directory, node);
+    const auto lost = store::state::find_lost_writes(directory, *log);
+    if (lost && lost->is_only_voter && !options.force_new_cluster) {
+      throw only_voter_error(lost->description, options);
+    }
+    if (!store::state::verify_stores(directory, *log, options.replica.store_memory_max) &&
         options.join.empty() && options.peers.empty()) {
       refuse(Rule::not_found);
     }

@@ -72,9 +72,11 @@ logging::Message disk_space_message(const replica::DiskSpaceChange& change) {
     return logging::Message{"disk space recovered", {{"free", available}}};
   }
   if (change.space == DiskSpace::low) {
-    return logging::Message{
-        "disk space is low; rejecting writes as leader",
-        {{"free", available}, {"hint", "free some space, or delete keys and compact the history"}}};
+    return logging::Message{"disk space is low; rejecting writes as leader",
+                            {{"free", available},
+                             {"hint",
+                              "free some space, or delete keys and compact the history; if enough "
+                              "is free, check the inodes and the disk quota"}}};
   }
   return logging::Message{"disk is full; not voting or acknowledging entries until space is freed"};
 }

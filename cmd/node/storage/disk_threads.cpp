@@ -2,7 +2,6 @@
 
 #include "cmd/cli/system_info.hpp"
 #include "core/ensure.hpp"
-#include "store/failed_write.hpp"
 #include "store/values/file_cell.hpp"
 
 #include <algorithm>
@@ -10,10 +9,8 @@
 #include <filesystem>
 #include <limits>
 #include <pthread.h>
-#include <stdexcept>
 #include <sys/resource.h>
 #include <tuple>
-#include <unistd.h>
 #include <utility>
 
 namespace graftd::node {
@@ -56,13 +53,6 @@ bool can_be_given_up(const kv::SnapshotWrite& write) {
     return !chunk->first || chunk->state_bytes > 0;
   }
   return std::holds_alternative<kv::RestoredValues>(write);
-}
-
-int count_log_files(const std::string& directory) {
-  const auto exists = [&](const char* name) {
-    return access((directory + name).c_str(), F_OK) == 0;
-  };
-  return static_cast<int>(exists("/raft.db")) + static_cast<int>(exists("/raft2.db"));
 }
 
 // Returns an eighth of the reserve, or less if the volume is hardly larger than the reserve.
@@ -221,6 +211,7 @@ void SnapshotWriterThread::submit(kv::SnapshotWrite write) {
       on_damage_(error.damage);
       done_({.has_failed = true});
     }
+    is_blocked_ = false;
     pending.reset();  // Frees a large write before the maintenance, which can take long.
     run_maintenance();
   });
@@ -278,13 +269,17 @@ void SnapshotWriterThread::write_and_report(const kv::SnapshotWrite& write) {
     if (can_be_given_up(write) && backoff > snapshot_backoff_min) {
       return done_({.lacks_space = true});
     }
+    if (!can_be_given_up(write) && !is_disk_short_) {
+      is_blocked_ = true;
+    }
     try {
       while (store_.run_maintenance(0)) {
       }
     } catch (const store::state::DamageError& error) {
       on_damage_(error.damage);  // The write itself may still succeed.
     }
-    if (!worker_.sleep_for(backoff)) {
+    // Only another attempt shows that a blocked member can accept writes again.
+    if (!worker_.sleep_for(is_blocked_ ? snapshot_backoff_min : backoff)) {
       return;
     }
   }
@@ -310,26 +305,21 @@ void SnapshotWriterThread::run_maintenance() {
 DiskSpaceMonitor::DiskSpaceMonitor(std::string path, std::uint64_t reserve_bytes)
     : path_(std::move(path)),
       reserve_bytes_(reserve_bytes),
-      margin_bytes_(recovery_margin(path_, reserve_bytes)),
-      log_files_(count_log_files(path_)) {}
+      margin_bytes_(recovery_margin(path_, reserve_bytes)) {}
 
-std::optional<replica::DiskSpaceChange> DiskSpaceMonitor::check(bool out_of_space) {
+std::optional<replica::DiskSpaceChange> DiskSpaceMonitor::check(bool out_of_space,
+                                                                bool is_snapshot_blocked) {
   const auto now = std::chrono::steady_clock::now();
   if (!out_of_space && reported_ != DiskSpace::none &&
       now - checked_at_ < space_check_interval_min) {
     return std::nullopt;
   }
   checked_at_ = now;
-  const int previous_log_files = log_files_;
-  log_files_ = count_log_files(path_);
-  if (log_files_ < previous_log_files) {
-    store::abort_on_failed_write(
-        path_,
-        std::runtime_error("the log was deleted while this node was running, so "
-                           "new writes would be lost at the next restart"));
+  const std::uint64_t free_bytes = cli::free_disk_bytes(path_);
+  if (free_bytes != UINT64_MAX) {
+    free_bytes_ = free_bytes;
   }
-  const std::uint64_t free_bytes = free_bytes_ = cli::free_disk_bytes(path_);
-  const DiskSpace space = classify(out_of_space, free_bytes);
+  const DiskSpace space = classify(out_of_space, is_snapshot_blocked, free_bytes);
   if (space == reported_) {
     return std::nullopt;
   }
@@ -337,13 +327,15 @@ std::optional<replica::DiskSpaceChange> DiskSpaceMonitor::check(bool out_of_spac
   return replica::DiskSpaceChange{.space = space, .free_bytes = free_bytes};
 }
 
-DiskSpace DiskSpaceMonitor::classify(bool out_of_space, std::uint64_t free_bytes) const {
+DiskSpace DiskSpaceMonitor::classify(bool out_of_space,
+                                     bool is_snapshot_blocked,
+                                     std::uint64_t free_bytes) const {
   if (out_of_space) {
     return DiskSpace::none;
   }
   const std::uint64_t required_bytes =
       reserve_bytes_ + delete_bytes_ + (reported_ == DiskSpace::enough ? 0 : margin_bytes_);
-  return free_bytes < required_bytes ? DiskSpace::low : DiskSpace::enough;
+  return is_snapshot_blocked || free_bytes < required_bytes ? DiskSpace::low : DiskSpace::enough;
 }
 
 }  // namespace graftd::node

@@ -146,6 +146,10 @@ class SnapshotWriterThread {
   // Returns the last entry of the latest incremental snapshot that was written, or 0. Thread-safe.
   Index saved_index() const { return saved_index_; }
 
+  // Returns true while a write waits for space although the disk was not short of bytes, as when
+  // its inodes or a disk quota are used up. Thread-safe.
+  bool is_blocked() const { return is_blocked_; }
+
  private:
   // Writes and calls `done_`, retrying with backoff while the disk is full. Gives up at shutdown.
   void write_and_report(const kv::SnapshotWrite& write);
@@ -157,6 +161,7 @@ class SnapshotWriterThread {
   DoneCallback done_;
   DamageCallback on_damage_;
   std::atomic<bool> is_disk_short_ = false;
+  std::atomic<bool> is_blocked_ = false;
   std::atomic<bool> has_unfinished_maintenance_ = false;
   std::atomic<Index> saved_index_;
   net::Worker worker_{{.thread_name = "graftd-state",
@@ -175,9 +180,10 @@ class DiskSpaceMonitor {
 
   // Measures the free space and returns the new state, or nullopt if it is unchanged. Pass
   // `out_of_space` if a write has just failed on a full disk. Unless the disk is full, measures at
-  // most every 20 ms and returns nullopt in between. Aborts the process if a file of the Raft log
-  // has been deleted, because further writes would be lost at the next restart.
-  std::optional<replica::DiskSpaceChange> check(bool out_of_space);
+  // most every 20 ms and returns nullopt in between. While `is_snapshot_blocked`, space is low
+  // however many bytes are free.
+  std::optional<replica::DiskSpaceChange> check(bool out_of_space,
+                                                bool is_snapshot_blocked = false);
 
   // Adds `bytes` to the reserve, in place of the previous amount, so that a delete always fits.
   // Thread-safe.
@@ -190,12 +196,11 @@ class DiskSpaceMonitor {
   }
 
  private:
-  DiskSpace classify(bool out_of_space, std::uint64_t free_bytes) const;
+  DiskSpace classify(bool out_of_space, bool is_snapshot_blocked, std::uint64_t free_bytes) const;
 
   std::string path_;
   std::uint64_t reserve_bytes_;
   std::uint64_t margin_bytes_;
-  int log_files_;  // How many existed at the previous check.
   DiskSpace reported_ = DiskSpace::enough;
   std::chrono::steady_clock::time_point checked_at_;
   std::atomic<std::uint64_t> delete_bytes_ = 0;

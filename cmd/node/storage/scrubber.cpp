@@ -10,6 +10,7 @@ namespace graftd::node {
 namespace {
 
 constexpr std::uint64_t scrub_step_bytes = 256 << 10;
+constexpr Duration resting_step_interval = std::chrono::seconds(1);
 
 // A small store is verified quickly. A larger one takes hours, so its steps must be rare.
 // Its files can be three times as large, and a pass must still end within a day.
@@ -61,19 +62,21 @@ void Scrubber::run_step(Part& part) {
     part.latest_start = now.mono;
     part.period_max = period_max_;
   }
-  if (part.started_at == WallInstant{} || part.is_busy) {
+  const bool is_resting = part.started_at == WallInstant{};
+  if (part.is_busy || (is_resting && now.mono < part.latest_step + resting_step_interval)) {
     return;
   }
   part.is_busy = true;
-  const auto done = [this, &part, executor = timer_.get_executor()](bool is_complete) {
-    boost::asio::post(executor, [this, &part, is_complete] {
+  part.latest_step = now.mono;
+  const auto done = [this, &part, is_resting, executor = timer_.get_executor()](bool is_complete) {
+    boost::asio::post(executor, [this, &part, is_resting, is_complete] {
       part.is_busy = false;
-      if (is_complete) {
+      if (is_complete && !is_resting) {
         on_pass_complete(part);
       }
     });
   };
-  part.step(scrub_step_bytes, done);
+  part.step(is_resting ? 0 : scrub_step_bytes, done);
 }
 
 void Scrubber::on_pass_complete(Part& part) {

@@ -19,7 +19,8 @@ class Scrubber {
  public:
   // Reports the end of a step, and whether it has completed a pass. Any thread may call it.
   using Done = std::function<void(bool is_complete)>;
-  // Starts to verify about the next `bytes` of one part.
+  // Starts to verify about the next `bytes` of one part. Between two passes it is called once a
+  // second with 0, to notice files that were deleted or replaced.
   using Step = std::function<void(std::uint64_t bytes, Done done)>;
 
   // The first pass starts at once, so that restarts cannot postpone it. The others follow after
@@ -41,6 +42,7 @@ class Scrubber {
     Step step;
     bool is_busy = false;
     Instant latest_start{};
+    Instant latest_step{};
     Duration period_max{};         // Until the next start only.
     WallInstant started_at{};      // 0 between two passes.
     WallInstant verified_since{};  // 0 until a pass has ended since the last `on_finished`.

@@ -60,7 +60,8 @@ SnapshotManager::SnapshotManager(const NodeId& self,
       recorder_(recorder),
       disk_(disk),
       next_check_(next_check_after(now)),
-      saved_compacted_(state.store().revisions().compacted) {}
+      saved_compacted_(state.store().revisions().compacted),
+      saved_store_bytes_(state.store().quota().status().used_bytes()) {}
 
 void SnapshotManager::save_if_due(StepContext& ctx) {
   const bool is_due = can_take_snapshot(raft_, state_) && check_save_due(ctx.now);
@@ -81,6 +82,7 @@ void SnapshotManager::compact_log(StepContext& ctx, std::optional<Index> keep_lo
 
 void SnapshotManager::on_stored(const Revisions& revisions, std::uint64_t bytes) {
   saved_compacted_ = revisions.compacted;
+  saved_store_bytes_ = state_.store().quota().status().used_bytes();
   unsaved_bytes_ -= std::min(unsaved_bytes_, bytes);
 }
 
@@ -115,6 +117,12 @@ bool SnapshotManager::check_save_due(const Timestamps& now) {
   }
   const std::uint64_t entries = state_.index().value - raft_.snapshot_position().index.value;
   const bool has_compacted = state_.store().revisions().compacted > saved_compacted_;
+  // Any member saves a large compaction at once, because it may be about to run short.
+  const std::uint64_t store_bytes = state_.store().quota().status().used_bytes();
+  const std::uint64_t freed_bytes = saved_store_bytes_ - std::min(saved_store_bytes_, store_bytes);
+  if (has_compacted && freed_bytes >= options_.snapshot_bytes_max) {
+    return true;
+  }
   return (is_check_time && (entries >= options_.snapshot_threshold || has_compacted)) ||
          (is_urgent && (is_check_time || has_compacted)) ||
          unsaved_bytes_ >= options_.snapshot_bytes_max;
@@ -124,6 +132,7 @@ void SnapshotManager::save(StepContext& ctx) {
   kv::SnapshotMetadata metadata = make_snapshot_metadata(raft_, state_);
   pacer_.on_save_started(ctx.now.mono, std::exchange(unsaved_bytes_, 0));
   saved_compacted_ = metadata.revisions.compacted;
+  saved_store_bytes_ = state_.store().quota().status().used_bytes();
   recorder_.record(
       ctx, event::SnapshotBegin{.position = metadata.position, .state_hash = metadata.state_hash});
   const event::SnapshotEnd saved{.position = metadata.position, .state_hash = metadata.state_hash};

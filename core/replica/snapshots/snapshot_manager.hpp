@@ -96,7 +96,8 @@ class SnapshotManager {
   SnapshotPacer pacer_{options_};
   Instant next_check_;
   std::uint64_t unsaved_bytes_ = 0;
-  Revision saved_compacted_;  // The compacted revision of the latest snapshot.
+  Revision saved_compacted_;         // The compacted revision of the latest snapshot.
+  std::uint64_t saved_store_bytes_;  // The size of the store at that time.
   Index urgent_index_;
 };
 

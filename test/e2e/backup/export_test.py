@@ -9,6 +9,7 @@ import sqlite3
 import unittest
 
 from harness import Cluster, Node, file_hashes, run_graftd, wait_until
+from harness.sabotage import is_tail_recorded
 
 FREQUENT_SNAPSHOTS = ("-snapshot-threshold", "1", "-trailing-logs", "1", "-snapshot-interval", "100ms")
 
@@ -57,6 +58,24 @@ class ExportTestCase(unittest.TestCase):
 
 
 class Export(ExportTestCase):
+    def test_lost_writes_are_reported_until_the_operator_accepts_the_loss(self):
+        node = self.start(1)
+        write_keys(node, "key", 20)
+        wait_until("the record of the last write", lambda: is_tail_recorded(node))
+        node.kill()
+        wal = node.data_file("raft.db-wal")
+        os.truncate(wal, os.path.getsize(wal) // 2)
+        for loss in ("it had fsynced entry", "has lost fsynced writes"):  # Before and after a refused start.
+            self.assertIn(loss, self.export(node, code=1))
+            self.assertRegex(self.export(node, "-salvage"), "Damage: .*" + loss)
+            check = run_graftd("node", "check", "-id", node.id, node.directory)
+            self.assertIn(loss, (check.stdout + check.stderr).decode())
+            self.assertEqual(node.start().wait_exit(), 1)
+        self.cluster.flags = ["-force-new-cluster"]
+        wait_until("the forced start", node.start().is_leader)
+        node.terminate()
+        self.export(node)
+
     def test_a_killed_node_yields_every_write_and_its_last_term_and_index(self):
         node = self.start(1, FREQUENT_SNAPSHOTS)
         pairs = write_keys(node, "saved", 20)

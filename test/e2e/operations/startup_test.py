@@ -74,14 +74,6 @@ class StartupErrors(unittest.TestCase):
         run = run_graftd(*self.command("-join", f"127.0.0.1:{port}", "-join-timeout", "500ms"))
         self.assertIn(str(port), error_line(self, run, 3))
 
-    def test_a_node_exits_when_its_directory_is_deleted(self):
-        self.cluster.start()
-        # The writes of the start precede this one. They would otherwise fail first, with their own error.
-        self.assertEqual(self.cluster.wait_leader().put("a", "1").status, 200)
-        shutil.rmtree(self.node.directory)
-        self.assertNotEqual(self.node.process.wait(10), 0)
-        self.assertIn("was deleted while this node was running", self.node.stderr())
-
     def test_a_directory_that_cannot_be_created_is_reported(self):
         error_line(self, run_graftd(*self.command(directory="/proc/graftd-e2e")), 1)
         file = os.path.join(self.cluster.directory, "file")

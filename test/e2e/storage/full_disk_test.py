@@ -3,9 +3,11 @@
 import concurrent.futures
 import itertools
 import json
+import os
+import subprocess
 import unittest
 
-from harness import Cluster, EtcdCluster, SmallDisk, request, wait_until
+from harness import Cluster, EtcdCluster, SmallDisk, request, run_client, wait_until
 
 MIB = 1 << 20
 
@@ -88,6 +90,42 @@ class FullDisk(unittest.TestCase):
     def test_three_members(self):
         self.cure_with_etcdctl(3, 90, 50_000)
 
+    def test_a_leader_without_inodes_hands_over_and_recovers(self):
+        cluster = self.enterContext(Cluster(3))
+        self.enterContext(SmallDisk(cluster.nodes[0].directory, 400 * MIB))
+        leader = cluster.start().wait_leader()
+        self.assertIs(leader, cluster.nodes[0])
+
+        def leave_inodes(count):
+            stats = os.statvfs(leader.directory)
+            limit = stats.f_files - stats.f_ffree + count
+            subprocess.run(["mount", "-o", f"remount,nr_inodes={limit}", leader.directory], check=True)
+
+        leave_inodes(0)
+        for number in range(12):
+            leader.put(f"large/{number}", "x" * 500_000)
+        wait_until("another leader", lambda: any(node.is_leader() for node in cluster.nodes[1:]))
+        wait_until("the finding", lambda: leader.status()["health"]["disk_full"])
+
+        def has_saved_with_another_inode():
+            leave_inodes(1)  # Enough for a database, but not for its journal.
+            return leader.status()["snapshot_index"] > 8
+        wait_until("a snapshot", has_saved_with_another_inode, 30, 1)
+        leave_inodes(100)
+        self.wait_writable([leader.http_port])
+
+    def test_a_large_compaction_frees_space_before_the_disk_is_full(self):
+        cluster = self.enterContext(EtcdCluster(1))
+        member = cluster.members[0]
+        member.environment["GRAFTD_SNAPSHOT_INTERVAL"] = "1h"
+        disk = self.enterContext(SmallDisk(member.directory, 200 * MIB))
+        cluster.start()
+        for number in range(50):
+            member.put(b"%d" % number, bytes(500_000))
+        wait_until("saved values", lambda: disk.bytes_in("member/values-*") > 19 * MIB)
+        member.output("compact", str(member.json("del", "--prefix", "")["header"]["revision"]))
+        wait_until("free space", lambda: disk.bytes_in("member/values-*") < 10 * MIB)
+
     def delete_long_names(self, *keys):
         """Fills a volume with keys whose names exceed both their values and the reserve, and deletes `keys`."""
         cluster = self.enterContext(EtcdCluster(1))
@@ -118,6 +156,29 @@ class FullDisk(unittest.TestCase):
         wait_until("the refusal", is_refused_by_the_large_member, 60, 0.1)
         member.output("compact", str(member.json("del", "--prefix", "")["header"]["revision"]))
         self.wait_writable([each.http_port for each in cluster.members])
+
+    def test_a_leader_reports_that_its_quorum_needs_a_full_follower(self):
+        cluster = self.enterContext(EtcdCluster(3))
+        full = cluster.members[2]
+        self.enterContext(SmallDisk(full.directory, 100 * MIB))
+        cluster.start()
+        subprocess.run(["fallocate", "-l", "50M", os.path.join(full.directory, "filler")], check=True)
+
+        def status(member):
+            return request(member.http_port, "GET", "/v1/status").json()
+        wait_until("a full disk", lambda: status(full)["disk_space"] == "low")
+        leader, other = wait_until("a leader with space", lambda: next(
+            (pair for pair in itertools.permutations(cluster.members[:2]) if status(pair[0])["role"] == "leader"),
+            None))
+
+        def surfaces():
+            entries = json.loads(run_client("-endpoints", leader.client_url, "status", "-o", "json").stdout)
+            return (request(leader.http_port, "PUT", "/v1/kv/probe", "v").status, entries[0]["verdict"]["writes"],
+                    request(leader.http_port, "GET", "/health").status, "NOSPACE" in leader.output("alarm", "list"))
+        other.kill()
+        wait_until("the rejection on all surfaces", lambda: surfaces() == (503, "rejected", 503, True))
+        other.start()
+        wait_until("the recovery on all surfaces", lambda: surfaces() == (200, "available", 200, False))
 
     def test_a_snapshot_that_does_not_fit_is_given_up_and_a_smaller_one_is_received(self):
         cluster = self.enterContext(Cluster(2, flags=["-snapshot-threshold", "1", "-trailing-logs", "1",
