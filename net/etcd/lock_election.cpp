@@ -29,11 +29,20 @@ constexpr Duration default_lease_ttl = std::chrono::seconds(60);  // For request
 
 kv::KeyRange waiter_range(const std::string& name) { return kv::prefix_range(name + "/"); }
 
-// Charges the copies of `name` that a waiting call holds: its key, and both ends of its range in
-// the read in progress and in the cursor for the next one. The result is empty if memory is scarce.
-net::Charge try_charge_name(net::ClientAccount& account, const std::string& name) {
-  constexpr std::size_t copies = 10;
-  return account.try_charge(net::Resource::memory, copies * name.size());
+// How often a name occurs in the requests that are made for it. A range has it in both of its ends.
+constexpr std::size_t names_per_read = 2;
+constexpr std::size_t names_per_write = 6;  // Two ranges and two puts; see Waiter::create_key().
+
+using SharedCharge = std::shared_ptr<const net::Charge>;
+
+// Reserves memory for a call that makes requests of up to `bytes`, one at a time. The connection
+// does not charge them, because the client has not sent them. Returns null if memory is scarce.
+SharedCharge try_reserve_memory(net::ClientAccount& account, std::size_t bytes) {
+  net::Charge charge = account.try_charge(net::Resource::memory, net::request_copies_max * bytes);
+  if (!charge) {
+    return nullptr;
+  }
+  return std::make_shared<net::Charge>(std::move(charge));
 }
 
 // Returns "NAME/LEASE_ID", with the ID in hexadecimal and without leading zeros, as in etcd.
@@ -53,8 +62,12 @@ kv::Comparison create_revision_equals(const std::string& key, std::uint64_t revi
 }
 
 // Deletes a contender's key unless it has been written since `revision`. A later write means that
-// another call with the same lease has taken the key over and may hold the lock by now.
-void withdraw_key(ServiceContext& context, const std::string& key, Revision revision) {
+// another call with the same lease has taken the key over and may hold the lock by now. `memory` is
+// held until the delete has ended, because cleanups cannot be refused.
+void withdraw_key(ServiceContext& context,
+                  const std::string& key,
+                  Revision revision,
+                  const SharedCharge& memory) {
   kv::Txn txn;
   txn.comparisons.push_back({.range = kv::single_key_range(key),
                              .target = kv::CompareTarget::mod_revision,
@@ -64,7 +77,7 @@ void withdraw_key(ServiceContext& context, const std::string& key, Revision revi
   txn.then_ops.emplace_back(kv::DeleteRangeOp{.range = kv::single_key_range(key)});
   context.submit(
       kv::TxnRequest{std::move(txn)},
-      [](const replica::ClientResponse& /*response*/) {},
+      [memory](const replica::ClientResponse& /*response*/) {},
       context.request_timeout(),
       auth::RequestPurpose::cleanup);
 }
@@ -200,7 +213,9 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
   Waiter& operator=(const Waiter&) = delete;
 
   // `charges` is held until the key has been written, even if the Waiter is destroyed first.
-  void start(std::shared_ptr<const void> charges) {
+  // `memory` is held until the Waiter and all of its writes have ended.
+  void start(std::shared_ptr<const void> charges, SharedCharge memory) {
+    memory_ = std::move(memory);
     charges_ = std::move(charges);
     if (lease != LeaseId{}) {
       return create_key();
@@ -243,7 +258,7 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
   void withdraw() {
     if (must_withdraw_) {
       must_withdraw_ = false;
-      withdraw_key(*context_, key, put_revision_);
+      withdraw_key(*context_, key, put_revision_, memory_);
     }
   }
 
@@ -269,21 +284,23 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
     txn.then_ops.emplace_back(kv::PutOp{key, value, lease});
     txn.else_ops.emplace_back(kv::RangeOp{.range = kv::single_key_range(key)});
     txn.else_ops.emplace_back(kv::PutOp{key, value, lease});
-    context_->submit(
-        kv::TxnRequest{std::move(txn)},
-        [weak = weak_from_this(), context = context_, own_key = key, charges = std::move(charges_)](
-            const replica::ClientResponse& result) {
-          const auto* put = std::get_if<kv::TxnResponse>(&result.body);
-          if (const auto self = weak.lock()) {
-            if (put != nullptr) {
-              self->on_key_written(*put);
-            } else {
-              self->finish(to_grpc_status(result.body));
-            }
-          } else if (put != nullptr && put->result.succeeded) {
-            withdraw_key(*context, own_key, put->revision);
-          }
-        });
+    context_->submit(kv::TxnRequest{std::move(txn)},
+                     [weak = weak_from_this(),
+                      context = context_,
+                      own_key = key,
+                      memory = memory_,
+                      charges = std::move(charges_)](const replica::ClientResponse& result) {
+                       const auto* put = std::get_if<kv::TxnResponse>(&result.body);
+                       if (const auto self = weak.lock()) {
+                         if (put != nullptr) {
+                           self->on_key_written(*put);
+                         } else {
+                           self->finish(to_grpc_status(result.body));
+                         }
+                       } else if (put != nullptr && put->result.succeeded) {
+                         withdraw_key(*context, own_key, put->revision, memory);
+                       }
+                     });
   }
 
   void on_key_written(const kv::TxnResponse& put) {
@@ -359,6 +376,7 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
 
   std::shared_ptr<ServiceContext> context_;
   std::shared_ptr<const void> charges_;
+  SharedCharge memory_;
   std::shared_ptr<net::ClientAccount> account_;
   std::shared_ptr<service::WatchSet> watch_;  // Null until the waiter has a predecessor.
   bool is_watching_ = false;
@@ -392,9 +410,11 @@ class AcquireHandler final : public UnaryHandler<Request, Response> {
   void on_request(const Request& request) override {
     this->pause_requests();  // The method has one request.
     // The transport does not count long-lived calls as requests, but this one begins with a write.
-    std::shared_ptr<const void> charges = this->try_charge_request(request.ByteSizeLong());
-    name_memory_ = try_charge_name(this->account(), request.name());
-    if (charges == nullptr || !name_memory_) {
+    const std::size_t name_bytes = names_per_write * request.name().size();
+    std::shared_ptr<const void> charges =
+        this->try_charge_request(name_bytes + value_of(request).size());
+    SharedCharge memory = try_reserve_memory(this->account(), name_bytes);
+    if (charges == nullptr || memory == nullptr) {
       return this->respond(to_grpc_status(kv::Error{kv::ErrorCode::busy, ""}));
     }
     waiter_ = std::make_shared<Waiter>(
@@ -406,7 +426,7 @@ class AcquireHandler final : public UnaryHandler<Request, Response> {
         this->if_alive([this](const std::variant<replica::ClientResponse, grpc::Status>& outcome) {
           on_wait_over(outcome);
         }));
-    waiter_->start(std::move(charges));
+    waiter_->start(std::move(charges), std::move(memory));
   }
 
   void on_wait_over(const std::variant<replica::ClientResponse, grpc::Status>& outcome) {
@@ -422,7 +442,6 @@ class AcquireHandler final : public UnaryHandler<Request, Response> {
     this->respond(std::move(response));
   }
 
-  net::Charge name_memory_;
   std::shared_ptr<Waiter> waiter_;
 };
 
@@ -456,8 +475,8 @@ void submit_if_leader(ServiceContext& context,
 class ObserveHandler final : public StreamHandler<pb::LeaderRequest, pb::LeaderResponse> {
   void on_request(const pb::LeaderRequest& request) override {
     if (!candidates_) {  // The method has one request; any others are ignored.
-      name_memory_ = try_charge_name(account(), request.name());
-      if (!name_memory_) {
+      name_memory_ = try_reserve_memory(account(), names_per_read * request.name().size());
+      if (name_memory_ == nullptr) {
         return finish(to_grpc_status(kv::Error{kv::ErrorCode::busy, ""}));
       }
       candidates_ = waiter_range(request.name());
@@ -550,7 +569,7 @@ class ObserveHandler final : public StreamHandler<pb::LeaderRequest, pb::LeaderR
     return output.has_value();
   }
 
-  net::Charge name_memory_;
+  SharedCharge name_memory_;
   std::optional<kv::KeyRange> candidates_;    // The keys of the election; empty before the request.
   std::shared_ptr<service::WatchSet> watch_;  // Null until the candidates have been read.
   bool is_watching_ = false;                  // False while the candidates are being read.
