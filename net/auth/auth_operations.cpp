@@ -74,6 +74,58 @@ void write_auth_state(const AuthOperation& op,
   op.context->authorizer().write_state(before, after, op.deadline, on_response);
 }
 
+// Does the work of update_auth_state() for a caller that has its turn. It can still conflict with
+// an update from another thread or member.
+void apply_edit(const AuthOperation& op, const AuthEdit& edit, const std::function<void()>& done) {
+  read_auth_state(op, [=](const ActiveAuthState& before) {
+    AuthState after = before.state;
+    AuthResult error = edit(after);
+    if (!error && after == before.state) {
+      return done();
+    }
+    if (!error) {
+      error = validate_change(*op.context, before.state, after);
+    }
+    if (error) {
+      return op.fail(*error);
+    }
+    prune_tokens(after, authorizer_of(op).wall_now());
+    write_auth_state(op, before, after, done, [=] {
+      if (authorizer_of(op).now() >= op.deadline) {
+        return op.fail(
+            kv::Error{kv::ErrorCode::busy, "users or roles were changed concurrently; try again"});
+      }
+      apply_edit(op, edit, done);
+    });
+  });
+}
+
+// Returns a callback that lets the next update start, and then calls `callback`.
+template <class... Args>
+std::function<void(Args...)> ending_turn(const std::function<void(Args...)>& callback,
+                                         const std::function<void()>& on_finished) {
+  return [callback, on_finished](Args... args) {
+    on_finished();
+    callback(args...);
+  };
+}
+
+IssuedToken generate_token(const AccessToken& token) {
+  const std::string id = net::random_secret().substr(0, token_id_digits);
+  const std::string secret = net::random_secret();
+  IssuedToken issued{.id = id, .bearer_token = fmt::format("{}.{}", id, secret), .stored = token};
+  issued.stored.secret_hash = net::sha256(secret);
+  return issued;
+}
+
+// Returns an edit that applies `prepare` and then adds the token.
+AuthEdit adding_token(const IssuedToken& issued, const AuthEdit& prepare) {
+  return [prepare, issued](AuthState& state) {
+    const AuthResult error = prepare(state);
+    return error ? error : add_token(state, issued.id, issued.stored);
+  };
+}
+
 // Returns `op` with its deadline postponed by the time since `queued_at`. A client that has waited
 // its turn for a hash must not then fail for lack of time.
 AuthOperation after_waiting(AuthOperation op, Instant queued_at) {
@@ -136,18 +188,17 @@ void issue_login_token(const AuthOperation& op,
     return op.fail(op.context->audit_failed_login(
         {kv::ErrorCode::busy, "this user logs in too often; reuse a token, or wait a second"}));
   }
-  issue_token(op,
-              {.user = login.user,
-               .expires_at = now + authorizer.service().login_ttl(),
-               .from_login = true},
-              check_password_unchanged,
-              [&authorizer, is_shared, done = std::move(done)](const IssuedToken& token) {
-                if (is_shared) {
-                  authorizer.service().set_shared_login_token(token.stored.user,
-                                                              token.bearer_token);
-                }
-                done(token);
-              });
+  const IssuedToken token = generate_token({.user = login.user,
+                                            .expires_at = now + authorizer.service().login_ttl(),
+                                            .from_login = true});
+  apply_edit(op,
+             adding_token(token, check_password_unchanged),
+             [&authorizer, is_shared, token, done = std::move(done)] {
+               if (is_shared) {
+                 authorizer.service().set_shared_login_token(token.stored.user, token.bearer_token);
+               }
+               done(token);
+             });
 }
 
 // In its turn, a login also finds the token that an earlier one of the same user has issued.
@@ -156,18 +207,9 @@ void queue_login(const AuthOperation& op,
                  const LoginRequest& login,
                  const std::string& hash,
                  const TokenCallback& done) {
-  authorizer_of(op).run_login_in_turn([=](const std::function<void()>& on_finished) {
-    const auto fail = [fail = op.fail, on_finished](const kv::Response& failure) {
-      on_finished();
-      fail(failure);
-    };
-    issue_login_token(after_waiting({op.context, op.deadline, fail}, queued_at),
-                      login,
-                      hash,
-                      [done, on_finished](const IssuedToken& token) {
-                        on_finished();
-                        done(token);
-                      });
+  authorizer_of(op).run_update_in_turn([=](const std::function<void()>& on_finished) {
+    const AuthOperation turn{op.context, op.deadline, ending_turn(op.fail, on_finished)};
+    issue_login_token(after_waiting(turn, queued_at), login, hash, ending_turn(done, on_finished));
   });
 }
 
@@ -221,26 +263,9 @@ void read_auth_state(const AuthOperation& op, std::function<void(const ActiveAut
 void update_auth_state(const AuthOperation& op,
                        const AuthEdit& edit,
                        const std::function<void()>& done) {
-  read_auth_state(op, [=](const ActiveAuthState& before) {
-    AuthState after = before.state;
-    AuthResult error = edit(after);
-    if (!error && after == before.state) {
-      return done();
-    }
-    if (!error) {
-      error = validate_change(*op.context, before.state, after);
-    }
-    if (error) {
-      return op.fail(*error);
-    }
-    prune_tokens(after, authorizer_of(op).wall_now());
-    write_auth_state(op, before, after, done, [=] {
-      if (authorizer_of(op).now() >= op.deadline) {
-        return op.fail(
-            kv::Error{kv::ErrorCode::busy, "users or roles were changed concurrently; try again"});
-      }
-      update_auth_state(op, edit, done);
-    });
+  authorizer_of(op).run_update_in_turn([=](const std::function<void()>& on_finished) {
+    const AuthOperation turn{op.context, op.deadline, ending_turn(op.fail, on_finished)};
+    apply_edit(turn, edit, ending_turn(done, on_finished));
   });
 }
 
@@ -273,15 +298,8 @@ void issue_token(const AuthOperation& op,
                  const AccessToken& token,
                  const AuthEdit& prepare,
                  const TokenCallback& done) {
-  const std::string id = net::random_secret().substr(0, token_id_digits);
-  const std::string secret = net::random_secret();
-  IssuedToken issued{.id = id, .bearer_token = fmt::format("{}.{}", id, secret), .stored = token};
-  issued.stored.secret_hash = net::sha256(secret);
-  const auto edit = [prepare, issued](AuthState& state) {
-    const AuthResult error = prepare(state);
-    return error ? error : add_token(state, issued.id, issued.stored);
-  };
-  update_auth_state(op, edit, [done, issued] { done(issued); });
+  const IssuedToken issued = generate_token(token);
+  update_auth_state(op, adding_token(issued, prepare), [done, issued] { done(issued); });
 }
 
 void log_in(const AuthOperation& op, const LoginRequest& login, const TokenCallback& done) {

@@ -43,7 +43,7 @@ void read_auth_state(const AuthOperation& op, std::function<void(const ActiveAut
 
 // Applies `edit` to the latest auth state and replicates the result by compare-and-swap, retrying
 // on conflicts until `op.deadline`. Also prunes expired tokens and audits the change. Calls `done`
-// once the change is committed, or without writing if `edit` changes nothing.
+// once the change is committed, or without writing if `edit` changes nothing. Updates take turns.
 //
 // Calls `op.fail` instead if `edit`, the read or the write fails, if the change would lock out the
 // administrators, or if authentication is disabled and the client has no client certificate (except

@@ -157,19 +157,19 @@ void Authorizer::run_hash_job(const Requester& requester,
       requester, {std::move(account), run, [finish] { finish(too_many_attempts_error()); }});
 }
 
-void Authorizer::run_login_in_turn(std::function<void(std::function<void()>)> login) {
-  logins_.push_back(std::move(login));
-  if (logins_.size() == 1) {
-    start_next_login();
+void Authorizer::run_update_in_turn(std::function<void(std::function<void()>)> update) {
+  updates_.push_back(std::move(update));
+  if (updates_.size() == 1) {
+    start_next_update();
   }
 }
 
-void Authorizer::start_next_login() {
-  logins_.front()([this] {
+void Authorizer::start_next_update() {
+  updates_.front()([this] {
     post([this] {
-      logins_.pop_front();
-      if (!logins_.empty()) {
-        start_next_login();
+      updates_.pop_front();
+      if (!updates_.empty()) {
+        start_next_update();
       }
     });
   });

@@ -180,11 +180,11 @@ class Authorizer {
                     std::function<void()> job,
                     AuthCallback done);
 
-  // ---- Login tokens ----
+  // Runs `update` once all earlier ones have called their argument, which `update` must also do,
+  // exactly once. Concurrent updates would conflict, since each replaces the whole auth state.
+  void run_update_in_turn(std::function<void(std::function<void()> on_finished)> update);
 
-  // Runs `login` once all earlier ones have called their argument, which `login` must also do,
-  // exactly once. Concurrent logins would conflict, since each replaces the whole auth state.
-  void run_login_in_turn(std::function<void(std::function<void()> on_finished)> login);
+  // ---- Login tokens ----
 
   // Records a use of `token`, whose ID is `id`, at `now`. A valid login token is extended in the
   // background, and an expired one is kept from being pruned. Other tokens do not change.
@@ -208,7 +208,7 @@ class Authorizer {
  private:
   friend class AuthContext;
 
-  void start_next_login();
+  void start_next_update();
   // Starts one read for all waiting try_refresh_state() calls, unless one is in flight.
   void start_shared_refresh();
   // Starts to write pending_extensions_, unless a write is in flight or has started recently.
@@ -229,8 +229,8 @@ class Authorizer {
   std::map<std::uint64_t, AuthCallback> hash_job_callbacks_;  // By job ID.
   std::uint64_t last_job_id_ = 0;
 
-  // The first one is running. Their clients have proved a password, and count toward the budget.
-  std::deque<std::function<void(std::function<void()>)>> logins_;
+  // The first one is running. Their requests count toward the budget.
+  std::deque<std::function<void(std::function<void()>)>> updates_;
 
   // The new expiry of login tokens, by token ID. An entry stays until the auth state reflects it.
   std::map<std::string, WallInstant> pending_extensions_;
