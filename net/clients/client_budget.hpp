@@ -97,8 +97,8 @@ struct ConnectionShares {
   std::size_t large_call_bytes = 56 << 20;
   // The watches with long keys on one stream. Further ones are rejected.
   std::size_t large_watch_bytes = 28 << 20;
-  // One watch response that may not be fragmented. A larger one cancels its watch.
-  std::size_t watch_response_bytes = 224 << 20;
+  // The events of one revision for one watch. A revision that needs more cancels the watch.
+  std::size_t watch_response_bytes = (448 << 20) - (448 << 20) / 5;
 
   bool operator==(const ConnectionShares&) const = default;
 };

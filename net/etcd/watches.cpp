@@ -2,7 +2,6 @@
 
 #include "net/etcd/ranges.hpp"
 #include "net/etcd/shared_response.hpp"
-#include "net/service/errors.hpp"
 #include "net/service/watch_set.hpp"
 
 #include <fmt/core.h>
@@ -161,7 +160,7 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
       finish(*final_status_);
       return false;
     }
-    if (std::optional<service::WatchOutput> output = watches_->next()) {
+    if (std::optional<service::WatchOutput> output = watches_->next(choose_encoder())) {
       on_watch_output(*std::move(output));
       return true;
     }
@@ -314,24 +313,6 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
       }
       return;
     }
-    std::size_t bytes = 0;
-    for (const service::SharedEvent& event : output.events) {
-      bytes += service::event_size(*event, output.prev_kv);
-    }
-    const std::size_t bytes_max = account().shares().watch_response_bytes;
-    if (!output.allows_fragments && bytes > bytes_max) {
-      watches_->remove(output.id);
-      return queue_cancel(
-          output.id,
-          latest_state(),
-          fmt::format("graftd: the events of revision {} have {} bytes, more than one response may "
-                      "have ({}); {}, or raise {}",
-                      output.events.back()->revision.value,
-                      bytes,
-                      bytes_max,
-                      service::fragment_advice,
-                      account().budget().options().flag));
-    }
     sending_ = Sending{std::move(output), {events_field, wire_format()}};
     send_events();
   }
@@ -347,7 +328,7 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
         std::min(fragment_bytes_max, context().options().request_bytes_max);
     std::size_t& bytes = sending_->response_bytes;
     for (std::size_t& index = sending_->encoded; index < output.events.size(); ++index) {
-      const std::size_t size = service::event_size(*output.events[index], output.prev_kv);
+      const std::size_t size = output.size_at(index);
       if (output.allows_fragments && bytes > 0 && bytes + size > fragment_bytes) {
         break;
       }

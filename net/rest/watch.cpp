@@ -38,6 +38,8 @@ std::string render_event(const kv::WatchEvent& event) {
   return out;
 }
 
+constexpr service::EventEncoder event_encoder{service::EventEncoding::native, render_event};
+
 // Returns the text before the first change in the message for `revision`.
 std::string render_opening(const ResponseFormat& format, Revision revision) {
   return fmt::format("{}{{\"revision\":{},\"changes\":[",
@@ -123,6 +125,7 @@ std::optional<kv::Error> WatchStream::start(const kv::WatchRequest& request,
                      {.range = request.range,
                       .start_revision = request.start_revision,
                       .prev_kv = request.prev_kv,
+                      .allows_fragments = true,  // A message can span chunks.
                       .progress_interval = format_.progress_interval,
                       .reports_start = true},
                      state);
@@ -157,7 +160,7 @@ bool WatchStream::step() {
   if (!sending_.events.empty()) {
     return !watch_->defer_if_throttled() && send_events();
   }
-  std::optional<service::WatchOutput> output = watch_->next();
+  std::optional<service::WatchOutput> output = watch_->next(event_encoder);
   const bool has_events = output && !output->events.empty();
   if (output && output->error) {
     error_ = std::move(output->error);
@@ -184,8 +187,7 @@ bool WatchStream::send_events() {
   std::vector<net::SharedOutput>& parts = chunk.parts.shared;
   for (std::size_t bytes = 0; sent_ < events.size() && bytes < watch_chunk_bytes_max; ++sent_) {
     const kv::WatchEvent& event = *events[sent_];
-    net::SharedOutput encoded =
-        watch_->encode(sending_, sent_, {service::EventEncoding::native, render_event});
+    net::SharedOutput encoded = watch_->encode(sending_, sent_, event_encoder);
     if (encoded == nullptr) {
       break;
     }

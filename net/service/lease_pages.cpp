@@ -33,8 +33,16 @@ struct LeasePageReader : std::enable_shared_from_this<LeasePageReader> {
       return done(whole);
     }
     if (origin.account != nullptr) {
-      charges.push_back(
-          origin.account->charge(net::Resource::memory, kv::approximate_read_bytes(result.body)));
+      net::ClientAccount& account = *origin.account;
+      const std::size_t bytes = kv::approximate_read_bytes(result.body);
+      // Readers that waited here would hold the memory for which they wait.
+      if (!account.can_allocate(bytes)) {
+        replica::ClientResponse refusal = result;
+        refusal.body =
+            kv::Error{kv::ErrorCode::busy, account.describe_refusal(net::Resource::memory)};
+        return done(refusal);
+      }
+      charges.push_back(account.charge(net::Resource::memory, bytes));
     }
     origin.op_id.clear();
     origin.received_at = {};

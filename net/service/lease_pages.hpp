@@ -14,7 +14,7 @@ namespace graftd::service {
 //
 // The pages are read at different times. The result has every item that existed throughout, and may
 // or may not have those that were added or removed meanwhile. The collected pages are charged to
-// `origin.account`, if there is one.
+// `origin.account`, if there is one; the result is `busy` if they do not fit.
 void read_lease_pages(std::shared_ptr<auth::AuthContext> auth_context,
                       kv::LeasesRequest request,
                       Duration timeout,

@@ -41,7 +41,7 @@ net::ClientBudgetOptions budget_for_memory(std::size_t bytes) {
   shares.small_call_bytes = memory / 2;
   shares.large_call_bytes = memory / 8;
   shares.large_watch_bytes = memory / 16;
-  shares.watch_response_bytes = memory / 2;
+  shares.watch_response_bytes = memory - memory / 5;
   return budget;
 }
 

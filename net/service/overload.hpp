@@ -7,7 +7,7 @@
 #include <cstdint>
 
 // Derives the limits of the gates that protect a node from overload. docs/reference/limits.md lists
-// each gate with its limit, its error and its metric.
+// the main gates with their limits, errors and metrics.
 //
 // A request passes the gates in this order:
 //

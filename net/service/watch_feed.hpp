@@ -175,6 +175,8 @@ class WatchFeed : public std::enable_shared_from_this<WatchFeed> {
   Instant window_expiry_;
 
   Instant response_started_at_;  // Of the latest response that could have waited for memory.
+  Instant assembly_retried_at_;  // When a set that waited with a large revision last got memory.
+  Instant next_cancel_log_at_;
 
   std::int64_t work_left_ = 0;  // In the current slice, in units of about 0.2 µs.
   bool is_slice_requested_ = false;

@@ -3,6 +3,7 @@
 #include "core/ensure.hpp"
 #include "core/replica/base/errors.hpp"
 #include "net/clients/request_cost.hpp"
+#include "net/service/errors.hpp"
 
 #include <fmt/core.h>
 
@@ -30,6 +31,24 @@ constexpr std::size_t event_bytes_per_unit = 1024;
 constexpr int steps_per_turn = 64;
 
 constexpr Duration token_check_interval = std::chrono::seconds(10);
+
+// How long a large revision waits before it takes the memory of a clearly larger consumer.
+constexpr Duration displacement_delay = std::chrono::seconds(5);
+
+// How long a large revision waits while no other one gets memory either. By then, the responses
+// that their clients do not read have been dropped.
+constexpr Duration assembly_stall_max = std::chrono::seconds(65);
+
+bool is_json(EventEncoding encoding) {
+  return encoding != EventEncoding::etcd_protobuf &&
+         encoding != EventEncoding::etcd_protobuf_stamped;
+}
+
+// Estimates the memory of an encoded event whose event_size() is `size`. JSON uses base64.
+std::size_t encoded_memory(std::size_t size, EventEncoding encoding) {
+  constexpr std::size_t overhead = 64;
+  return is_json(encoding) ? size * 4 / 3 + 4 * overhead : size + overhead;
+}
 
 bool sends_previous(const WatchOutput& output, const kv::WatchEvent& event) {
   return output.prev_kv && event.previous && event.revision != output.without_prev_kv;
@@ -341,7 +360,8 @@ bool WatchSet::search_next() {
   return false;
 }
 
-std::optional<WatchOutput> WatchSet::next() {
+std::optional<WatchOutput> WatchSet::next(std::optional<EventEncoder> encoder) {
+  encoder_ = encoder;
   if (!failed_.empty()) {
     const WatchCursor& watch = failed_.front();
     failed_.pop_front();
@@ -358,7 +378,7 @@ std::optional<WatchOutput> WatchSet::next() {
   WatchCursor& watch = watches_.at(output->id);
   if (std::optional<kv::Error> denial = auth_context_->authorize_watch(watch.options.range)) {
     fail(watch, *std::move(denial));
-    return next();
+    return next(encoder);
   }
   if (watch.options.progress_interval != Duration{}) {
     set_progress_time(watch, now() + watch.options.progress_interval);
@@ -399,10 +419,20 @@ std::optional<WatchOutput> WatchSet::next_events() {
     has_more_work_ = true;
     return std::nullopt;
   }
+  if (finished_read_ && watch_of(*finished_read_) != &watch) {
+    finished_read_.reset();
+  }
+  if (awaits_memory()) {
+    retry_assembly(watch);
+    return std::nullopt;
+  }
   std::optional<Read> read = std::exchange(finished_read_, std::nullopt);
-  std::optional<SharedBatch> batch = read && watch_of(*read) == &watch
-                                         ? std::move(read->batch)
-                                         : feed_->read(watch, output_bytes_max);
+  std::optional<SharedBatch> batch =
+      read ? std::move(read->batch) : feed_->read(watch, output_bytes_max);
+  if (!read && batch && needs_reservation(watch.options, *batch)) {
+    batch.reset();
+    watch.reads_alone_at = watch.next_revision;
+  }
   // The only ready watch of a stream reads alone, so that a slow client does not need a whole
   // window for each output.
   if (!batch && &watch != &ready_.back() && !is_read_requested_ && feed_->try_stall(watch)) {
@@ -439,12 +469,33 @@ std::optional<WatchOutput> WatchSet::next_events() {
                      .revision = std::min(next_revision.prev(), limit),
                      .prev_kv = watch.options.prev_kv,
                      .allows_fragments = watch.options.allows_fragments,
-                     .without_prev_kv = watch.options.without_prev_kv};
+                     .without_prev_kv = watch.options.without_prev_kv,
+                     .large = read ? read->large : nullptr};
 }
 
+// Shared output counts toward the budget by itself, so it takes the place of the reservation.
 net::SharedOutput WatchSet::encode(const WatchOutput& output,
                                    std::size_t index,
                                    EventEncoder encoder) {
+  const auto release = [&output](std::size_t bytes) {
+    net::Charge& reservation = output.large->reservation;
+    reservation.resize(reservation.amount() - std::min(bytes, reservation.amount()));
+  };
+  if (output.is_run(index)) {
+    std::string& run = output.large->runs[index];
+    release(run.size());
+    return account_->budget().share(std::move(run));
+  }
+  net::SharedOutput bytes = encode_event(output, index, encoder);
+  if (bytes != nullptr && output.large != nullptr && !output.allows_fragments) {
+    release(encoded_memory(output.size_at(index), encoder.encoding));
+  }
+  return bytes;
+}
+
+net::SharedOutput WatchSet::encode_event(const WatchOutput& output,
+                                         std::size_t index,
+                                         EventEncoder encoder) {
   if (is_loading_ || load_error_) {
     return nullptr;
   }
@@ -458,7 +509,7 @@ net::SharedOutput WatchSet::encode(const WatchOutput& output,
     return bytes;
   }
   // Only the first event waits for memory, because a response that has begun holds some.
-  if (index == 0 && !admit_response(output)) {
+  if (index == 0 && output.large == nullptr && !admit_response(output)) {
     feed_->schedule_at(*this, now() + net::ClientAccount::throttle_interval);
     return nullptr;
   }
@@ -486,6 +537,9 @@ void WatchSet::load_events(const WatchOutput& output, std::size_t first, EventEn
   std::vector<kv::WatchEvent> events;
   std::size_t bytes = 0;
   for (std::size_t i = first; i < output.events.size() && bytes < kv::load_batch_bytes; ++i) {
+    if (output.is_run(i)) {
+      continue;
+    }
     bytes += held_event_overhead + event_size(events.emplace_back(event_to_send(output, i)), true);
   }
   std::vector<kv::Value> values;
@@ -565,7 +619,8 @@ void WatchSet::add_load(net::LoadTables& tables, Instant now) {
   if (client == nullptr || watches_.empty()) {
     return;
   }
-  const bool awaits_client = !ready_.empty() && !is_read_requested_ && !is_loading_;
+  const bool awaits_client =
+      !ready_.empty() && !is_read_requested_ && !is_loading_ && !awaits_memory();
   stalled_since_ = awaits_client ? std::optional(stalled_since_.value_or(now)) : std::nullopt;
   const Revision end = feed_->header().revisions.current.next();
   for (const auto& [id, watch] : watches_) {
@@ -609,7 +664,8 @@ void WatchSet::request_read() {
 }
 
 std::optional<kv::WatchRequest> WatchSet::start_read() {
-  if (read_.resume_at == 0 || watch_of(read_) == nullptr) {
+  const bool has_begun = read_.resume_at != 0 || read_.assembly;
+  if (!has_begun || watch_of(read_) == nullptr) {
     const bool needs_events = needs_events_ && !ready_.empty();
     needs_events_ = false;
     if (!needs_events && behind_.empty()) {
@@ -663,17 +719,19 @@ void WatchSet::finish_read(const replica::ClientResponse& result) {
     read_ = {};
     return skip_to_event(*watch, batch);
   }
-  read_.charges.push_back(charge_for(batch.events));
-  if (response->batch.is_part) {
-    for (SharedEvent& event : batch.events) {
-      read_.assembler.add(std::move(event));
-    }
-    if (read_.resume_at != 0) {
-      return request_read();
-    }
-    batch.events = read_.assembler.take();
+  if (!is_search &&
+      (read_.assembly || response->batch.is_part || needs_reservation(watch->options, batch))) {
+    assemble(watch->options, batch);
+    batch.events.clear();
+  }
+  if (read_.resume_at != 0) {
+    return request_read();
   }
   read_.batch = std::move(batch);
+  if (read_.assembly && read_.assembly->charge) {
+    finish_assembly();
+  }
+  read_.charges = charge_for(read_.batch.events);
   finished_read_ = std::exchange(read_, {});
   needs_events_ = false;
 }
@@ -709,6 +767,130 @@ bool WatchSet::admit_response(const WatchOutput& output) {
   }
   feed_->response_started_at_ = now();
   return true;
+}
+
+// ---- Large revisions ----
+
+// A revision can also be large because of its values, if they must be sent in one response.
+bool WatchSet::needs_reservation(const WatchOptions& options, const SharedBatch& batch) const {
+  if (!encoder_ || options.allows_fragments) {
+    return false;
+  }
+  std::size_t bytes = 0;
+  for (const SharedEvent& event : batch.events) {
+    bytes += event_size(*event, options.prev_kv);
+  }
+  return bytes > output_bytes_max && bytes > account_->shares().watch_response_bytes / 4;
+}
+
+// ClientAccount::try_charge() could evict the client of another assembly, which would start over.
+bool WatchSet::has_free_memory(std::size_t bytes) const {
+  const net::ClientBudget& budget = account_->budget();
+  const std::size_t limit = budget.limits().memory;
+  return budget.stats().used.memory + bytes <= limit - limit / 8;
+}
+
+void WatchSet::assemble(const WatchOptions& options, const SharedBatch& part) {
+  if (!read_.assembly) {
+    read_.assembly = Assembly{account_->charge(net::Resource::memory, 0)};
+  }
+  for (const SharedEvent& event : part.events) {
+    assemble_event(options, event);
+  }
+  Assembly& assembly = *read_.assembly;
+  const std::size_t bytes = assembly.bytes();
+  if (bytes <= assembly.charge.amount()) {
+    return;
+  }
+  if (assembly.charge && bytes <= account_->shares().watch_response_bytes &&
+      has_free_memory(bytes - assembly.charge.amount())) {
+    assembly.charge.resize(bytes);
+  } else {
+    assembly.charge.reset();
+    assembly.assembler = {};
+    assembly.measured_at = now();
+  }
+}
+
+// A stream with fragments never needs all encodings at once, so it encodes an event early only if
+// that saves memory.
+void WatchSet::assemble_event(const WatchOptions& options, const SharedEvent& event) {
+  constexpr std::size_t small_event_bytes_max = 2048;
+  Assembly& assembly = *read_.assembly;
+  assembly.revision = event->revision;
+  kv::WatchEvent sent = *event;
+  if (sent.revision == options.without_prev_kv) {
+    sent.previous.reset();
+  }
+  const std::size_t size = event_size(sent, options.prev_kv);
+  const std::size_t held_bytes = held_event_overhead + sent.key.size();
+  const bool is_small = size <= (options.allows_fragments ? held_bytes : small_event_bytes_max);
+  if (encoder_ && is_small && unloaded_values({&sent, 1}).empty()) {
+    const std::string bytes = encoder_->encode(sent);
+    const std::string_view separator = is_json(encoder_->encoding) ? "," : "";
+    const bool is_held = assembly.assembler.add_encoded(event, bytes, separator);
+    assembly.event_bytes += is_held ? held_bytes : 0;
+    assembly.encoded_bytes += bytes.size() + separator.size();
+    return;
+  }
+  assembly.assembler.add(event);
+  assembly.event_bytes += held_bytes;
+  if (encoder_ && !options.allows_fragments) {
+    assembly.encoded_bytes += encoded_memory(size, encoder_->encoding);
+  }
+}
+
+void WatchSet::finish_assembly() {
+  Assembly& assembly = *read_.assembly;
+  read_.large = std::make_shared<LargeOutput>();
+  read_.batch.events = assembly.assembler.take(read_.large->runs);
+  assembly.charge.resize(assembly.encoded_bytes);  // charge_for() covers the events.
+  read_.large->reservation = std::move(assembly.charge);
+  read_.assembly.reset();
+}
+
+void WatchSet::retry_assembly(WatchCursor& watch) {
+  const Assembly& measured = *finished_read_->assembly;
+  const std::size_t bytes = measured.bytes();
+  if (bytes > account_->shares().watch_response_bytes) {
+    return fail_for_memory(watch, measured);
+  }
+  const bool may_displace = now() - measured.measured_at >= displacement_delay;
+  net::Charge charge;
+  if (!is_read_requested_ && (has_free_memory(bytes) || may_displace)) {
+    charge = account_->try_charge(net::Resource::memory, bytes);
+  }
+  if (!charge) {
+    const Duration stall = now() - std::max(measured.measured_at, feed_->assembly_retried_at_);
+    if (stall > assembly_stall_max) {
+      return fail_for_memory(watch, measured);
+    }
+    return feed_->schedule_at(*this, now() + net::ClientAccount::throttle_interval);
+  }
+  read_ = *std::exchange(finished_read_, std::nullopt);
+  read_.assembly = Assembly{std::move(charge)};
+  feed_->assembly_retried_at_ = now();
+  request_read();
+}
+
+// etcd's clients do not show the reason for a cancellation, so it is also logged.
+void WatchSet::fail_for_memory(WatchCursor& watch, const Assembly& assembly) {
+  const net::ClientBudget& budget = account_->budget();
+  const std::string reason = fmt::format(
+      "the events of revision {} need {} MiB, which is too much of the {} MiB of memory for "
+      "clients ({} MiB in use); {}, or raise {}",
+      assembly.revision.value,
+      assembly.bytes() >> 20,
+      budget.limits().memory >> 20,
+      budget.stats().used.memory >> 20,
+      watch.options.allows_fragments ? "watch fewer keys" : fragment_advice,
+      budget.options().flag);
+  if (budget.options().logger && now() >= feed_->next_cancel_log_at_) {
+    feed_->next_cancel_log_at_ = now() + std::chrono::minutes(1);
+    budget.options().logger(fmt::format("a watch of {} was canceled: {}", client_, reason));
+  }
+  fail(watch, {kv::ErrorCode::bad_request, reason});
+  has_more_work_ = true;
 }
 
 }  // namespace graftd::service

@@ -22,6 +22,12 @@
 
 namespace graftd::service {
 
+// What an output with a large revision has in addition to its events.
+struct LargeOutput {
+  std::vector<std::string> runs;  // One for each event; see RevisionAssembler::take().
+  net::Charge reservation;        // For the bytes that WatchSet::encode() has yet to return.
+};
+
 // The next output of one watch: events, a progress report (no events), or the error that ended it.
 struct WatchOutput {
   std::int64_t id = 0;
@@ -34,6 +40,15 @@ struct WatchOutput {
   // `compacted`, a denial, or an error of the member. The watch stays in the set until it is
   // removed, but has no further output.
   std::optional<kv::Error> error{};
+  std::shared_ptr<LargeOutput> large{};
+
+  // Returns true if events[index] stands for a run of events, which are already encoded.
+  bool is_run(std::size_t index) const { return large != nullptr && !large->runs[index].empty(); }
+
+  // Returns the approximate size of what WatchSet::encode() will return for `index`.
+  std::size_t size_at(std::size_t index) const {
+    return event_size(*events[index], prev_kv) + (is_run(index) ? large->runs[index].size() : 0);
+  }
 };
 
 // How a stream encodes an event, whose values are loaded and include only what is to be sent.
@@ -48,6 +63,10 @@ struct EventEncoder {
 // The owner passes a `step` function, which does one piece of the stream's work, such as sending
 // the result of next(), and returns false if there was nothing to do. The set calls it whenever
 // there may be output, and after run().
+//
+// A large revision is assembled only in free memory. If that runs out, the set drops what it has,
+// reads on to measure the revision, waits until it can reserve the whole amount, and reads it
+// again. A waiting set holds nothing, so sets cannot block each other.
 //
 // Must be owned by a shared_ptr. Destroying the set releases all that its watches hold.
 class WatchSet : public std::enable_shared_from_this<WatchSet> {
@@ -86,12 +105,13 @@ class WatchSet : public std::enable_shared_from_this<WatchSet> {
   void run();
 
   // Returns the next output, or nullopt if there is none yet. Call it only from the step function,
-  // and only if the stream can send the result at once.
-  std::optional<WatchOutput> next();
+  // and only if the stream can send the result at once. A stream that will call encode() passes its
+  // `encoder`.
+  std::optional<WatchOutput> next(std::optional<EventEncoder> encoder = std::nullopt);
 
-  // Returns the bytes of output.events[index], which all streams share. Call it for each event in
-  // order. Returns null while it waits for the disk or for memory: the stream must then send
-  // nothing else, and ask again when the set runs, unless there is a load_error().
+  // Returns the bytes of output.events[index], which all streams share, or of its run. Call it once
+  // for each event in order. Returns null while it waits for the disk or for memory: the stream
+  // must then send nothing else, and ask again when the set runs, unless there is a load_error().
   net::SharedOutput encode(const WatchOutput& output, std::size_t index, EventEncoder encoder);
 
   // Returns the error that must end the stream because values could not be loaded, if any.
@@ -124,6 +144,18 @@ class WatchSet : public std::enable_shared_from_this<WatchSet> {
 
   using Queue = boost::intrusive::list<WatchCursor, boost::intrusive::constant_time_size<false>>;
 
+  // The parts of a large revision that have arrived.
+  struct Assembly {
+    net::Charge charge;  // Empty once memory has run out; the parts are then only measured.
+    RevisionAssembler assembler{};
+    std::size_t event_bytes = 0;
+    std::size_t encoded_bytes = 0;  // Of the runs, and of all else that must be sent at once.
+    Revision revision{};
+    Instant measured_at{};
+
+    std::size_t bytes() const { return event_bytes + encoded_bytes; }
+  };
+
   // A read from the replica: the watch as it was at the start, and then the result.
   struct Read {
     std::int64_t id = 0;
@@ -131,11 +163,11 @@ class WatchSet : public std::enable_shared_from_this<WatchSet> {
     WatchCursor::State state = WatchCursor::State::behind;
     Revision start_revision{};
     SharedBatch batch{};
-    std::vector<std::pair<net::Charge, net::Charge>> charges{};
-    bool reads_events = false;  // False for a search for the next event.
-    // The parts of a large revision that have arrived, and where the next one starts.
-    RevisionAssembler assembler{};
-    std::uint64_t resume_at = 0;
+    std::shared_ptr<LargeOutput> large{};
+    std::pair<net::Charge, net::Charge> charges{};
+    bool reads_events = false;           // False for a search for the next event.
+    std::optional<Assembly> assembly{};  // Remains in a finished read that waits for memory.
+    std::uint64_t resume_at = 0;         // Where the next part starts.
   };
 
   std::optional<kv::Error> insert(std::int64_t id,
@@ -160,6 +192,9 @@ class WatchSet : public std::enable_shared_from_this<WatchSet> {
   std::optional<WatchOutput> next_progress();
   std::optional<WatchOutput> next_events();
 
+  net::SharedOutput encode_event(const WatchOutput& output,
+                                 std::size_t index,
+                                 EventEncoder encoder);
   bool admit_response(const WatchOutput& output);
   void load_events(const WatchOutput& output, std::size_t first, EventEncoder encoder);
   void on_loaded(std::vector<kv::WatchEvent> events,
@@ -173,6 +208,18 @@ class WatchSet : public std::enable_shared_from_this<WatchSet> {
   void finish_read(const replica::ClientResponse& result);
   // Returns the watch for which `read` was started, or null if that watch has changed since.
   WatchCursor* watch_of(const Read& read);
+
+  bool needs_reservation(const WatchOptions& options, const SharedBatch& batch) const;
+  bool has_free_memory(std::size_t bytes) const;
+  void assemble(const WatchOptions& options, const SharedBatch& part);
+  void assemble_event(const WatchOptions& options, const SharedEvent& event);
+  void finish_assembly();
+
+  bool awaits_memory() const { return finished_read_ && finished_read_->assembly; }
+
+  // Repeats the read that awaits memory if it fits now, or ends `watch` if waiting is futile.
+  void retry_assembly(WatchCursor& watch);
+  void fail_for_memory(WatchCursor& watch, const Assembly& assembly);
 
   // Adds this set's watches to `tables`. Call it periodically, so that it can detect a stall.
   void add_load(net::LoadTables& tables, Instant now);
@@ -203,6 +250,7 @@ class WatchSet : public std::enable_shared_from_this<WatchSet> {
 
   bool is_read_requested_ = false;  // The set is waiting for its turn, or for the replica.
   bool needs_events_ = false;       // The stream is waiting for the first ready watch's events.
+  std::optional<EventEncoder> encoder_;  // From the latest call of next().
   Read read_;
   std::optional<Read> finished_read_;
   bool is_loading_ = false;

@@ -141,6 +141,16 @@ class LargeLeases(unittest.TestCase):
             self.assertIn("permission denied", json.dumps(lines[3]))
 
 
+class LeaseKeys(unittest.TestCase):
+    def test_keys_that_exceed_the_client_memory_are_refused_without_a_disconnection(self):
+        with Cluster(1, ["-client-memory", "32MiB"]) as cluster:
+            node = cluster.start().wait_leader()
+            call(node, "lease/grant", ID=1, TTL=600)
+            attach(node, 1, [f"{number:04000}" for number in range(8000)])
+            response = node.request("POST", "/v3/lease/timetolive", '{"ID":1,"keys":true}')
+            self.assertEqual(response.status, 429)
+
+
 class FollowerReads(unittest.TestCase):
     def test_a_follower_returns_the_latest_write_and_nothing_without_the_leader(self):
         with Cluster(3) as cluster:

@@ -2,10 +2,13 @@
 
 import asyncio
 import contextlib
+import json
+import re
 import socket
 import unittest
+from concurrent.futures import ThreadPoolExecutor, wait
 
-from harness import Cluster, http_connection, wait_until, wire
+from harness import Cluster, gateway, http_connection, wait_until, wire
 from harness.grpc_client import Http2Connection
 from harness.wire import field
 
@@ -17,6 +20,10 @@ WATCH_ID, CANCELED, CANCEL_REASON, FRAGMENT, EVENTS = 2, 4, 6, 7, 11
 def put(node, key, value):
     response = node.request("PUT", "/v1/kv/" + key, value)
     assert response.status == 200, response.body
+
+
+def client_memory(node):
+    return float(re.search(rb"^graftd_client_memory_bytes (.*)$", node.request("GET", "/metrics").body, re.M)[1])
 
 
 class WatchStream:
@@ -144,3 +151,97 @@ class WatchLimits(unittest.TestCase):
             while FRAGMENT in responses[-1]:
                 responses += stream.receive(1)
             self.assertEqual([len(response[EVENTS]) for response in responses], [1] * 8)
+
+
+class LargeRevisions(unittest.TestCase):
+    """The clients have 28 MiB."""
+
+    def setUp(self):
+        self.stack = contextlib.ExitStack()
+        self.addCleanup(self.stack.close)
+        self.node = self.stack.enter_context(Cluster(1, ["-client-memory", "32MiB"])).start().wait_leader()
+
+    def fill(self, count, value_of, step=1000):
+        keys = [f"k/{number:06}" for number in range(count)]
+        for first in range(0, count, step):
+            pairs = {keys[number]: value_of(number) for number in range(first, first + step)}
+            self.assertEqual(self.node.request("POST", "/key", json.dumps(pairs)).status, 200)
+        return keys
+
+    def watch(self, options=b""):
+        stream = self.stack.enter_context(WatchStream(self.node))
+        stream.create([wire.prefix_range(b"k/") + options])
+        return stream
+
+    def delete(self, *ranges):
+        operations = [{"request_delete_range": {"key": start, "range_end": end}} for start, end in ranges]
+        gateway.call(self.node, "kv/txn", success=operations, timeout=30)
+
+    def events_of(self, stream):
+        responses = stream.receive(1)
+        while FRAGMENT in responses[-1]:
+            responses += stream.receive(1)
+        self.assertIsNone(responses[-1].get(CANCEL_REASON))
+        return [event for response in responses for event in response[EVENTS]]
+
+    def assert_events(self, events, keys):
+        self.assertEqual(len(events), len(keys))
+        self.assertTrue(all(key.encode() in event for key, event in zip(keys, events)))
+
+    def test_every_api_delivers_a_large_delete_in_the_order_of_its_operations(self):
+        keys = self.fill(120_000, lambda _: "v")
+        streams = [self.watch(), self.watch(field(WANTS_FRAGMENTS, 1))]
+        native = self.stack.enter_context(contextlib.closing(http_connection(self.node.http_port, 30)))
+        native.request("GET", "/v1/watch?prefix=k/", headers={"Accept": "application/x-ndjson"})
+        native_lines = native.getresponse()
+        etcd = gateway.send(self.node, "watch", {"create_request": {"key": b"k/", "range_end": b"k0"}}, timeout=30)
+        etcd_lines = self.stack.enter_context(contextlib.closing(etcd)).getresponse()
+        etcd_lines.readline()
+        self.delete((b"k/050000", b"k0"), (b"k/", b"k/050000"))
+        keys = keys[50_000:] + keys[:50_000]
+        for stream in streams:
+            self.assert_events(self.events_of(stream), keys)
+        changes = next(json.loads(line)["changes"] for line in native_lines if b"changes" in line)
+        self.assertTrue([change["key"] for change in changes] == keys)
+        events = json.loads(etcd_lines.readline())["result"]["events"]
+        self.assertTrue([event["kv"]["key"] for event in events] == [gateway.b64(key) for key in keys])
+
+    def test_watchers_take_turns_if_each_needs_most_of_the_memory(self):
+        keys = self.fill(32_000, lambda number: "v" * (450 if number % 100 else 3000))
+        streams = [self.watch(field(PREV_KV, 1)) for _ in range(3)]
+        self.delete((b"k/", b"k0"))
+        with ThreadPoolExecutor(len(streams)) as pool:
+            for events in pool.map(self.events_of, streams):
+                self.assert_events(events, keys)
+                self.assertEqual(sum(b"v" * 3000 in event for event in events), 320)
+
+    def test_a_few_large_values_may_take_most_of_the_memory(self):
+        keys = self.fill(20, lambda _: "v" * 900_000, step=1)
+        stream = self.watch(field(PREV_KV, 1))
+        self.delete((b"k/", b"k0"))
+        self.assert_events(self.events_of(stream), keys)
+
+    def test_a_much_larger_watcher_that_reads_slowly_gives_way(self):
+        keys = self.fill(25, lambda _: "v" * 900_000, step=1)
+        slow = self.watch(field(PREV_KV, 1))
+        revision = self.node.status()["revision"] + 1
+        self.delete((b"k/", b"k0"))
+        wait_until("the large response", lambda: client_memory(self.node) > 20 << 20)
+        stream = self.stack.enter_context(WatchStream(self.node))
+        stream.create([field(KEY, b"k/") + field(RANGE_END, keys[8].encode()) + field(START_REVISION, revision)
+                       + field(PREV_KV, 1)])
+        with ThreadPoolExecutor(1) as pool:
+            events = pool.submit(self.events_of, stream)
+            with contextlib.suppress(OSError):  # The slow watcher is disconnected.
+                while wait([events], timeout=0.3).not_done:
+                    slow.run(slow.connection.exchange())
+            self.assert_events(events.result(), keys[:8])
+
+    def test_a_watch_that_can_never_fit_is_canceled_and_logged_but_works_with_fragments(self):
+        keys = self.fill(5000, lambda _: "v" * 7000, step=100)
+        whole = self.watch(field(PREV_KV, 1))
+        fragmented = self.watch(field(PREV_KV, 1) + field(WANTS_FRAGMENTS, 1))
+        self.delete((b"k/", b"k0"))
+        self.assertIn(b"the fragment option", whole.receive(1)[0][CANCEL_REASON][0])
+        self.assert_events(self.events_of(fragmented), keys)
+        wait_until("the log line", lambda: "was canceled: the events of revision" in self.node.stderr())
