@@ -197,6 +197,7 @@ class Replica::Impl {
   bool is_caught_up() const;
   // Returns the index that a recovering member must apply, or nullopt if it cannot tell yet.
   std::optional<Index> index_to_recover() const;
+  void track_initial_voters(Instant now);
   void advance_recovery();
   void advance_snapshots(StepContext& ctx);
   // Returns the oldest revision that reads, watches and snapshot transfers still need in memory.
@@ -249,6 +250,8 @@ class Replica::Impl {
   bool has_caught_up_ = false;            // It has recovered, or is_caught_up() has been true.
   std::optional<Index> recovery_target_;  // The lowest index_to_recover() so far.
   bool has_recovered_ = false;
+  std::size_t awaited_initial_voters_ = 0;  // See track_initial_voters().
+  Instant last_forming_at_;
   bool has_postponed_work_ = false;               // A request has arrived since the last advance().
   bool has_held_requests_ = false;                // A request is queued because of must_hold().
   std::map<NodeId, Incarnation> clock_warnings_;  // The last incarnation logged for each peer.
@@ -512,6 +515,22 @@ std::optional<Index> Replica::Impl::index_to_recover() const {
   return std::max(*leader_commit, raft_.commit_index());
 }
 
+// Members that start together become voters one after another. The first client waits briefly for
+// all of them, because it would take a response to mean that the cluster can now lose a member.
+void Replica::Impl::track_initial_voters(Instant now) {
+  constexpr Duration wait_max = std::chrono::seconds(2);
+  const Configuration& configuration = raft_.configuration();
+  if (configuration.is_forming && raft_.is_leader()) {
+    awaited_initial_voters_ = configuration.members.size() + configuration.unstarted.size();
+    last_forming_at_ = now;
+  } else if (awaited_initial_voters_ > 0) {
+    const std::size_t voters = raft_.committed_configuration().voters().size();
+    if (voters >= awaited_initial_voters_ || now - last_forming_at_ >= wait_max) {
+      awaited_initial_voters_ = 0;
+    }
+  }
+}
+
 // The target does not follow later commits, or steady writes could keep it out of reach forever.
 void Replica::Impl::advance_recovery() {
   if (has_recovered_ || awaits_voters() || !integrity_.may_serve()) {
@@ -738,7 +757,7 @@ Service Replica::Impl::assess(Instant now) const {
        .apply_wait = apply_wait_.at(now),
        .has_corrupt_alarm = state_.store().has_corrupt_alarm(),
        .has_nospace_alarm = state_.store().quota().status().alarms.has(kv::AlarmType::no_space),
-       .disk_space = raft_.disk_space(),
+       .disk_space = raft_.is_leader() ? raft_.quorum_disk_space(now) : raft_.disk_space(),
        .is_disk_stalled = raft_.is_disk_stalled(now),
        .sees_duplicate = sees_duplicate_});
 }
@@ -870,7 +889,8 @@ std::optional<kv::Error> Replica::Impl::check_admission(const kv::Request& reque
 // that the cluster can now lose another member.
 bool Replica::Impl::awaits_voters() const {
   const Member* self = raft_.is_leader() ? nullptr : raft_.configuration().find(identity_.node);
-  return raft_.configuration().awaits_voters() || (self != nullptr && self->is_pending_voter());
+  return raft_.configuration().awaits_voters() || awaited_initial_voters_ > 0 ||
+         (self != nullptr && self->is_pending_voter());
 }
 
 bool Replica::Impl::needs_released_history(const kv::Request& request) const {
@@ -1060,6 +1080,7 @@ void Replica::Impl::advance(StepContext& ctx, bool is_tick) {
     update_service(ctx);  // Before any further response.
   }
   pending_.on_log_progress(raft_.persisted_index(), raft_.commit_index());
+  track_initial_voters(ctx.now.mono);
   advance_recovery();
   has_caught_up_ = has_caught_up_ || has_recovered_ || is_caught_up();
   respond_to_watches(ctx, watches_.notify(now, leader_.is_lost()));

@@ -174,7 +174,7 @@ void handle_status(ServiceContext& context,
       response.add_errors("etcdserver: no leader");
     }
     if (status.service.has(ServiceState::disk_full)) {
-      response.add_errors("graftd: the disk is full");
+      response.add_errors(fmt::format("graftd: {}", reason_for(ServiceState::disk_full)));
     }
     for (const kv::Alarm& alarm : status.quota.alarms.all()) {
       // This is the protobuf text format of an AlarmMember, as etcd prints it.

@@ -34,6 +34,12 @@ bool holds_up_writes(const MemberReport& leader) {
          state == ServiceState::awaiting_voters || state == ServiceState::backlog;
 }
 
+// The service state also covers the disks of the quorum, but the previous release does not send it.
+bool rejects_writes(const MemberReport& leader) {
+  return !leader.alarm.empty() || leader.service.has(ServiceState::corrupt_alarm) ||
+         leader.service.has(ServiceState::disk_full) || leader.disk_full;
+}
+
 // Returns a sentence such as "a and b are down."
 std::string state_sentence(const NameSet& names, Standing standing) {
   const char* verb = names.size() > 1 ? "are" : "is";
@@ -116,13 +122,10 @@ class Testimony {
     if (!voting.empty() && 2 * not_ruled_out <= voting.size()) {
       verdict.writes = Writes::unavailable;
     } else if (witness_->leader == witness_->id && 2 * in_contact > voting.size()) {
-      const bool rejects = !witness_->alarm.empty() ||
-                           witness_->service.has(ServiceState::corrupt_alarm) ||
-                           witness_->disk_full;
       verdict.leader = witness_->id;
       if (holds_up_writes(*witness_)) {
         verdict.writes = Writes::unavailable;
-      } else if (rejects) {
+      } else if (rejects_writes(*witness_)) {
         verdict.writes = Writes::rejected;
       } else {
         verdict.writes = Writes::available;

@@ -4,6 +4,8 @@ import json
 import os
 import re
 import shutil
+import signal
+import threading
 import unittest
 
 from harness import EtcdCluster, Ports, real_etcd, request, run_client, run_graftd, wait_until
@@ -43,6 +45,21 @@ class MembersTestCase(unittest.TestCase):
 
 
 class Forming(MembersTestCase):
+    def test_members_that_start_together_can_lose_one_right_after_the_first_write(self):
+        with EtcdCluster(3) as cluster:
+            first, lost, slow = cluster.members
+            slow.start()
+            wait_until("the wait for initial members", lambda: "waiting for a majority" in slow.log())
+            slow.process.send_signal(signal.SIGSTOP)
+            first.start(), lost.start()
+            wait_until("a majority", lambda: "member promoted" in first.log() + lost.log())
+            resume = threading.Timer(0.3, slow.process.send_signal, [signal.SIGCONT])
+            resume.start()
+            lost.call("kv/put", key=b"k", value=b"v")
+            lost.kill()
+            resume.join()
+            self.assertEqual(value_on(slow.wait_ready()), "v")
+
     def test_any_majority_serves_and_only_an_initial_member_with_the_same_token_joins_later(self):
         with EtcdCluster(3) as cluster:
             late, second, third = cluster.members
@@ -243,12 +260,13 @@ class Changing(MembersTestCase):
             survivor.output("put", "k", "v")
             survivor.kill(), stopped.kill()
             wait_until("a later write", lambda: majority[0].etcdctl("put", "k", "later").returncode == 0)
-            self.assertEqual(survivor.start("--force-new-cluster").wait_exit(), 1)
+            self.assertEqual(value_on(survivor.start("--force-new-cluster").wait_ready()), "later")
+            survivor.kill()
             survivor.environment.update(re.findall(r"(GRAFTD_CONFIRM_FORCE)=(\w+)", survivor.log()))
             survivor.start("--force-new-cluster").wait_ready()
             for member in (*majority, stopped.start()):
                 self.assert_exits(member, 0, "m0 has replaced that cluster with --force-new-cluster")
-            self.assertEqual(value_on(add(stopped, survivor).start().wait_ready()), "v")
+            self.assertEqual(value_on(add(stopped, survivor).start().wait_ready()), "later")
 
     def test_update_keeps_the_id_and_force_new_cluster_recovers_from_a_lost_quorum(self):
         with EtcdCluster(2) as cluster:
