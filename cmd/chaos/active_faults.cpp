@@ -24,6 +24,10 @@ bool covers_nodes(const Options& options) {
   return options.target != target_local && options.device.empty() && !options.stale;
 }
 
+bool covers_one_node(const Options& options) {
+  return covers_nodes(options) && !options.target.empty() && options.target != target_cluster;
+}
+
 // What a command could not learn about the nodes.
 struct Omissions {
   std::vector<std::string> notes{};
@@ -34,7 +38,7 @@ struct Omissions {
 Omissions for_each_node(Cluster& cluster,
                         const Options& options,
                         const std::function<void(Node)>& visit) {
-  if (!options.target.empty() && options.target != target_cluster) {
+  if (covers_one_node(options)) {
     visit(cluster.find(options.target));
     return {};
   }
@@ -253,6 +257,9 @@ ExitCode clear_faults(Host& host, Cluster& cluster, const Options& options, cons
   }
   if (result.found.empty() && !output.json && !options.dry_run) {
     output.out << (omissions.notes.empty() ? "nothing to clear\n" : "nothing was cleared\n");
+    if (covers_one_node(options)) {
+      output.err << "only one node was checked; `graftd chaos status` lists the faults of all\n";
+    }
   }
   return result.exit_code;
 }

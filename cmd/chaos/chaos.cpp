@@ -89,6 +89,9 @@ ExitCode run_process_command(const Options& options,
         fmt::format("missing node; for example: graftd chaos {} node1", options.subcommand));
   }
   if (options.subcommand == "restart") {
+    if (options.target == "leader" || parse_node_address(options.target)) {
+      throw cli::UsageError("restart needs the killed node's name; `graftd chaos status` shows it");
+    }
     restart_demo_node(host, demo_url_of(options), options.target, output);
     return ExitCode::ok;
   }
@@ -100,6 +103,12 @@ ExitCode run_process_command(const Options& options,
     return ExitCode::ok;
   }
   if (options.subcommand == "resume") {
+    if (options.target == "leader" && !node.is_paused()) {
+      throw Error(ExitCode::conflict,
+                  fmt::format("the current leader, {}, is not paused; `graftd chaos status` lists "
+                              "the paused nodes",
+                              node.name));
+    }
     faults.resume(node);
     return ExitCode::ok;
   }

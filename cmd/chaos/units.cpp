@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cctype>
 #include <charconv>
 #include <cmath>
 #include <optional>
@@ -84,6 +85,16 @@ void require_operands(const Options& options,
                       std::size_t min_count,
                       std::size_t max_count,
                       const std::string& usage) {
+  for (const std::string& operand : options.operands) {
+    const bool is_name =
+        !operand.empty() && std::isalpha(static_cast<unsigned char>(operand[0])) != 0;
+    if (is_name && options.target.empty()) {
+      throw cli::UsageError(fmt::format("{0} takes {1}; if \"{2}\" is a node, write -on {2}",
+                                        options.subcommand,
+                                        usage,
+                                        operand));
+    }
+  }
   if (options.operands.size() < min_count || options.operands.size() > max_count) {
     throw cli::UsageError(fmt::format("usage: graftd chaos {} {}", options.subcommand, usage));
   }

@@ -232,7 +232,7 @@ void add_demo_command(cli::Command& graftd) {
       .placeholder("N");
   command.flag("slow-motion",
                options.slow_motion,
-               "start elections only after 5 to 10 s, which is slow enough to watch");
+               "delay elections by up to 10 s, which is slow enough to watch");
   command.option("assets", options.assets_directory, "serve the web UI from this directory")
       .placeholder("DIR")
       .hide();

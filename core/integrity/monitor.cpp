@@ -15,7 +15,7 @@ constexpr int disputed_rounds_min = 3;
 constexpr int confirmation_rounds_max = 20;
 
 constexpr std::array fault_names = {
-    "state_file", "log_file", "memory", "values", "unreadable", "outvoted"};
+    "state_file", "log_file", "values", "unreadable", "memory", "outvoted"};
 
 std::string exposed_since(WallInstant time) {
   return "clients of this member may have seen wrong data since " +
@@ -128,6 +128,11 @@ std::string Monitor::exposure_of(Fault fault) const {
   return "no client has received damaged data";
 }
 
+Incident Monitor::incident_of(Fault fault, WallInstant now) const {
+  return {
+      fault_names.at(static_cast<std::size_t>(fault)), faults_.at(fault), exposure_of(fault), now};
+}
+
 void Monitor::on_fault(raft::StepContext& ctx, Fault fault, const std::string& description) {
   const bool is_known = has(fault);
   if (is_known && (fault != Fault::values || faults_[fault] == description)) {
@@ -135,17 +140,16 @@ void Monitor::on_fault(raft::StepContext& ctx, Fault fault, const std::string& d
   }
   faults_[fault] = description;
   probation_left_ = std::max(probation_left_, 1);
-  record_.incident = {fault_names.at(static_cast<std::size_t>(fault)),
-                      description,
-                      exposure_of(fault),
-                      ctx.now.wall};
+  record_.incident = incident_of(fault, ctx.now.wall);
   record_.needs_confirmation |= fault == Fault::outvoted;
-  save(ctx);
   log(ctx,
       "error",
       fault == Fault::outvoted ? "state differs from the majority" : "found damaged data",
       "",
       event::log_codes::damaged);
+  // The status describes the most severe open fault, because its advice refers to that one.
+  record_.incident = incident_of(faults_.rbegin()->first, ctx.now.wall);
+  save(ctx);
 }
 
 // Whatever the process has cached from an outvoted state is wrong too, so it starts again.

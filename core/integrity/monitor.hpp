@@ -38,12 +38,13 @@
 
 namespace graftd::integrity {
 
+// In ascending order of severity.
 enum class Fault : std::uint8_t {
   state_file,
   log_file,
-  memory,
   values,      // The disk has lost values, or their replacements are not saved yet.
   unreadable,  // The state could not be loaded at the start.
+  memory,
   outvoted,
 };
 
@@ -144,6 +145,7 @@ class Monitor {
   Condition impaired_condition() const;
   Condition reported_condition() const;
   std::string exposure_of(Fault fault) const;
+  Incident incident_of(Fault fault, WallInstant now) const;
   void lead(raft::StepContext& ctx, bool has_alarm);
   void find_intact_voters(Instant now);
   void hand_over(raft::StepContext& ctx);

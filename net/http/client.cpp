@@ -279,7 +279,11 @@ std::optional<ClientError> receive_and_parse(BlockingTransport& transport,
         "the connection was lost before the response arrived: " + received.error.message()));
   }
   if (!parser.feed_eof()) {
-    return maybe_handled("the server closed the connection before the response arrived");
+    std::string message = "the server closed the connection before the response arrived";
+    if (!parser.is_header_done()) {
+      message += " (it may have stopped, or this may be a Raft port instead of a client port)";
+    }
+    return maybe_handled(std::move(message));
   }
   return std::nullopt;
 }

@@ -377,10 +377,6 @@ void Acceptor::register_link(InboundLink& link) {
     handlers_.on_down(peer, "the peer restarted");
   }
   handlers_.on_up(peer);
-  if (const Member* member = configuration_.find(peer);
-      member != nullptr && is_replaced(link.hello().storage_id, *member)) {
-    handlers_.on_rejected(peer, replaced_storage_message(peer));
-  }
 }
 
 void Acceptor::on_broken(InboundLink& link, const std::string& reason) {

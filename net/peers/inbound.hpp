@@ -155,7 +155,7 @@ struct AcceptorHandlers {
   std::function<void(const NodeId& peer)> on_up;
   // Called when a peer's link breaks, becomes obsolete, or is replaced by that of another process.
   std::function<void(const NodeId& peer, std::string reason)> on_down;
-  // Reports a rejected Hello, or an accepted member whose data directory has been replaced.
+  // Reports a rejected Hello.
   std::function<void(const NodeId& peer, std::string reason)> on_rejected;
   // Returns the counter for the bytes exchanged with `peer`; never null.
   std::function<std::shared_ptr<Traffic>(const NodeId& peer)> traffic_counter;

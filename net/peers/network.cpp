@@ -336,6 +336,8 @@ void Network::Impl::report_link_error(const NodeId& peer,
 
 void Network::Impl::receive(raft::Message message, StorageId from) {
   if (is_ack_from_replaced_member(message.body, message.from, from, configuration)) {
+    const std::string reason = replaced_storage_message(message.from);
+    report_link_error(message.from, LinkState::rejected, DialError::other, reason);
     return callbacks.on_drop(message, "replaced");
   }
   apply_faults(LinkDirection::in, std::move(message), from);

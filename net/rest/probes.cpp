@@ -95,7 +95,7 @@ ProbeEffect effect_of(ServiceState state) {
     case verifying:
       return {{data_corruption, serializable_read, linearizable_read}};
     case starting:
-      return {{data_corruption, serializable_read, linearizable_read, non_learner}};
+      return {{serializable_read, linearizable_read, non_learner}};
     case awaiting_leader:
     case recovering:
       return {{serializable_read}};

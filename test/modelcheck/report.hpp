@@ -18,7 +18,7 @@ struct Violations {
   std::vector<std::string> examples;
 };
 
-// The result of a model check. docs/guides/command-line-client.md lists the rules.
+// The result of a model check.
 struct Report {
   std::map<std::string, Violations> violations;  // By rule name.
   std::map<std::string, std::size_t> checked;    // How many items of each kind were checked.

@@ -459,15 +459,30 @@ class RuleEvaluation {
   }
 
   void check_disk_space(const MemberReport& report) {
-    if (report.disk_full ||
-        (report.disk_free_bytes && *report.disk_free_bytes < report.disk_reserve_bytes)) {
+    // A disk that was full stays so up to a margin above its reserve, and one write can be large.
+    constexpr std::int64_t ample_bytes = 32 << 20;
+    if (report.disk_full &&
+        report.disk_free_bytes > report.disk_reserve_bytes / 8 * 9 + ample_bytes) {
+      add({.cause = CauseCode::disk_full,
+           .severity = Severity::critical,
+           .members = {report.id},
+           .explanation = fmt::format(
+               "{} cannot write to its data directory, although its disk has free space.",
+               report.id),
+           .consequence = "The member hands over its leadership. If a majority is affected, the "
+                          "cluster accepts no writes.",
+           .advice = "Check the free inodes (df -i) and the disk quota. If the data directory was "
+                     "deleted or moved, take a backup before you stop the member.",
+           .sample = "disk_full=true"});
+    } else if (report.disk_full ||
+               (report.disk_free_bytes && *report.disk_free_bytes < report.disk_reserve_bytes)) {
       add({.cause = CauseCode::disk_full,
            .severity = Severity::critical,
            .members = {report.id},
            .explanation = fmt::format("The disk of {} is full.", report.id),
            .consequence =
                "The member hands over its leadership, and stops storing entries when no space is "
-               "left. If a majority is affected, the cluster accepts no writes.",
+               "left. Writes that add data need a majority of voters that run and have space.",
            .advice = "Free space on the file system of the data directory, or enlarge it. The "
                      "member recovers without a restart.",
            .sample = "disk_full=true"});
@@ -798,7 +813,8 @@ class RuleEvaluation {
                            describe_directions(blocked)),
            .consequence = partition_consequence,
            .advice = "Check firewall rules, routes and the advertised peer addresses, in both "
-                     "directions. A delay of several seconds looks the same; `ping` shows it.",
+                     "directions. A delay of several seconds or an MTU black hole can look the "
+                     "same; `ping -M do -s SIZE` shows both.",
            .sample = sample},
           std::ssize(blocked),
           longest_us);
@@ -1252,12 +1268,19 @@ class RuleEvaluation {
           std::ranges::any_of(same.items, [&](const health::ClientFailure* failure) {
             return failure->other_clients > 0 || failure->client != worst->client;
           });
+      const char* consequence = "The application behind this client may not be working.";
+      if (code == "peer_handshake") {
+        consequence =
+            "This is either a member that cannot connect to its peer, or a client that uses the "
+            "peer port.";
+      } else if (has_others) {
+        consequence = "Other clients keep failing with this code too.";
+      }
       add({.cause = CauseCode::failing_client,
            .members = same.members,
            .subject = code,
            .explanation = describe_failure(*worst, same.worst_member),
-           .consequence = has_others ? "Other clients keep failing with this code too."
-                                     : "The application behind this client may not be working.",
+           .consequence = consequence,
            .advice =
                "Unless another finding explains the error, check the client's log and settings. "
                "`graftd client top` lists all recent errors.",
@@ -1287,13 +1310,14 @@ class RuleEvaluation {
         add({.cause = CauseCode::quota_exceeded,
              .severity = has_alarm ? Severity::critical : Severity::warning,
              .members = {member},
-             .explanation = fmt::format(
-                 "The cluster's storage quota, set by {}, is {}: {} of {} is in use, mostly by {}.",
-                 member,
-                 fullness,
-                 size_text(used_bytes),
-                 size_text(report.quota_bytes),
-                 largest_part),
+             .explanation = fmt::format("The cluster's {} quota, set by member {}, is {}: {} "
+                                        "of {} is in use, mostly by {}.",
+                                        report.is_memory_scarcer ? "memory" : "storage",
+                                        member,
+                                        fullness,
+                                        size_text(used_bytes),
+                                        size_text(report.quota_bytes),
+                                        largest_part),
              .consequence = consequence,
              .advice = quota_advice(report),
              .sample = fmt::format("live_bytes={} history_bytes={} quota_bytes={}",
@@ -1305,6 +1329,12 @@ class RuleEvaluation {
       finding.explanation += fmt::format(" The largest prefix is {}, with {}% of that.",
                                          report.names.largest_prefix,
                                          report.largest_prefix_percent);
+    }
+    if (const health::PeerMetrics* peer = report.find_peer(member); peer != nullptr && peer->lost) {
+      finding.advice += fmt::format(
+          " The quota of {} applies even while it is down, so a larger one takes effect only once "
+          "it runs again.",
+          member);
     }
     if (report.alarm == "manual") {
       finding.members = current_members();
@@ -1475,7 +1505,8 @@ class RuleEvaluation {
     const std::int64_t uptime_us = report.uptime_us.value_or(0);
     const char* advice =
         report.was_exit_clean
-            ? "Find out what stops it, such as a failing liveness probe or a changing manifest."
+            ? "Unless the restarts were planned, find out what stops it, such as a failing "
+              "liveness probe or a changing manifest."
             : "Read the end of its previous log, the service manager's events and `dmesg`.";
     if (report.restarts >= threshold::restarts &&
         uptime_us < std::max(2 * report.restart_gap_us, threshold::restart_us)) {

@@ -103,9 +103,11 @@ http::Response StoreProxy::forward(StoreRequest request, bool uses_own_credentia
     return describe_value(request.request);
   }
   if (archive_) {
-    return uses_own_credentials
-               ? archive_->answer(request.request)
-               : http::json_error(403, "link_required", "an archive holds every key and secret");
+    return uses_own_credentials ? archive_->answer(request.request)
+                                : http::json_error(403,
+                                                   "link_required",
+                                                   "an archive holds every key and secret; open "
+                                                   "the link that vizor printed at startup");
   }
   const std::vector<HostPort> addresses =
       cluster_.addresses(!request.token.empty() || http::carries_credentials(request.request));

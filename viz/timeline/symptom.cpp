@@ -44,9 +44,9 @@ void add_peers(const IncidentAnalysis& analysis, Symptom& symptom) {
   const RawIncident& raw = analysis.raw;
   for (const std::string& name : raw.voters) {
     const std::size_t slot = slot_of(analysis.ctx.cluster, name);
-    const bool was_down =
-        slot < raw.states_before.size() && raw.states_before[slot].role == MemberState::Role::down;
-    if (name != analysis.subject && !was_down) {
+    const bool was_missing =
+        slot < raw.states_before.size() && is_unavailable(raw.states_before[slot]);
+    if (name != analysis.subject && !was_missing) {
       symptom.peers.push_back(name);
     }
   }

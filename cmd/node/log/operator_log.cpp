@@ -159,7 +159,8 @@ void OperatorLog::handle(const event::ConfigurationChange& change, const event::
   Configuration rejoined = change.configuration;
   for (auto& [id, member] : rejoined.members) {
     const Member* old_member = members_.find(id);
-    if (old_member != nullptr && old_member->storage_id.value != 0 &&
+    const bool is_logged = joined_ || id == self_;
+    if (is_logged && old_member != nullptr && old_member->storage_id.value != 0 &&
         old_member->storage_id != member.storage_id) {
       member.role = MemberRole::learner;
     }

@@ -294,8 +294,8 @@ std::vector<Row> address_rows(Flags& flags, Options& options) {
        "--listen-peer-urls"},
       {"listen-metrics",
        text(flags.addresses.listen_metrics, "ADDRESS,..."),
-       "also serve /metrics, /health, /livez and /readyz on these addresses, over plain HTTP and "
-       "without authentication",
+       "also serve /metrics, /health, /livez and /readyz on these addresses, without "
+       "authentication; only an https:// address uses TLS",
        "--listen-metrics-urls"},
       {"join",
        text(flags.join, "HOST:PORT,..."),
@@ -445,7 +445,7 @@ std::vector<Row> timing_rows(Flags& /*flags*/, Options& options) {
   return {
       {"preset",
        {"normal|slow-motion", [&](const Value& value) { set_preset(value, replica); }},
-       "normal, or slow-motion for teaching: elections after 5 to 10 s, and -trace full"},
+       "normal, or slow-motion for teaching: elections after up to 10 s, and -trace full"},
       {"election-timeout",
        timeout(replica.election_timeout),
        "start an election after a random time between TIME and twice TIME without a leader "
@@ -587,8 +587,8 @@ std::vector<Row> recovery_rows(Flags& /*flags*/, Options& options) {
        Setting::force_new_cluster},
       {"confirm-force",
        text(options.confirm_force.text, "ID"),
-       "if DATA-DIR belongs to the cluster with this ID, apply -force-new-cluster again, or "
-       "although another member has a better log",
+       "if DATA-DIR belongs to the cluster with this ID, force a new cluster, even where "
+       "-force-new-cluster would be ignored or refused",
        by_variable,
        Setting::confirm_force},
       {"bump-revision",

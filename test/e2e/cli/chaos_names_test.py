@@ -62,6 +62,26 @@ class Names(unittest.TestCase):
             self.assertIn(f"killed {leader.id}", self.chaos(endpoints, "kill leader"))
             self.assertIn(f"{leader.id} is down", self.chaos(endpoints, "status"))
 
+    def test_the_word_leader_does_not_pretend_to_end_a_fault_of_the_former_leader(self):
+        with Cluster(3) as cluster:
+            endpoints = cluster.start().endpoints()
+            old = cluster.wait_leader()
+            self.chaos(endpoints, f"pause {old.id}")
+            wait_until("a failover", lambda: any(node.is_leader() for node in cluster.nodes if node is not old))
+            self.assertIn("is not paused", self.chaos(endpoints, "resume leader", 6))
+            self.assertIn("only one node was checked", self.chaos(endpoints, "clear -on leader"))
+            self.assertIn("the killed node's name", self.chaos(endpoints, "restart leader", 2))
+            self.chaos(endpoints, f"resume {old.id}")
+
+    def test_a_node_in_place_of_a_number_suggests_the_flag(self):
+        for command in ("delay 200ms node1", "delay node1 200ms", "loss 5% node1", "duplicate 5% node1"):
+            self.assertIn("-on node1", self.chaos("", command + " -dry-run", 2))
+
+    def test_a_raft_port_as_endpoint_is_explained(self):
+        with Cluster(1) as cluster:
+            node = cluster.start().nodes[0]
+            self.assertIn("may be a Raft port", self.chaos(f"127.0.0.1:{node.raft_port}", "status -on cluster", 5))
+
     def test_clear_succeeds_only_if_no_fault_can_remain(self):
         with Cluster(3) as cluster:
             first = f"127.0.0.1:{cluster.start().nodes[0].http_port}"

@@ -62,10 +62,10 @@ class Demo:
         return [fault["text"] for fault in request(self.port, "GET", "/api/status").json()["state"]["faults"]]
 
 
-def idle_demo():
+def idle_demo(*flags):
     """Returns a Demo on free ports, whose program prints its variables as the interactive demo does."""
-    return Demo("--", "sh", "-c", "export -p | grep -E ' (PATH|GRAFTD_.*)=' | sed 's/^/  /'; echo ready.; exec cat",
-                last="ready.")
+    return Demo(*flags, "--", "sh", "-c",
+                "export -p | grep -E ' (PATH|GRAFTD_.*)=' | sed 's/^/  /'; echo ready.; exec cat", last="ready.")
 
 
 def run_script(script, *flags, environment=None):
@@ -82,6 +82,19 @@ class WithProgram(unittest.TestCase):
             graftd client get color
             exit 42""")
         self.assertEqual((run.returncode, run.stdout), (42, b"OK\nblue\n"), run.stderr)
+
+    def test_a_quorum_lost_to_three_kinds_of_fault_is_not_called_a_partition(self):
+        with idle_demo("-nodes", "5") as demo:
+            def story():
+                return request(demo.port, "GET", "/api/story").json()
+
+            def outage():
+                return next((one for one in story()["incidents"] if "No leader" in json.dumps(one["title"])), {})
+
+            demo.shell("graftd client leader transfer node4; graftd chaos pause node1; graftd chaos kill node2")
+            wait_until("the silence of node1", lambda: "unreachable" in json.dumps(story()["now"]["states"]))
+            demo.shell("graftd chaos delay 10s -on node0")
+            wait_until("the delay as the cause", lambda: outage().get("cause") == "slow-link")
 
     def test_exit_codes_follow_the_shell(self):
         self.assertEqual(run_script("kill -KILL $$", "-nodes", "1").returncode, 137)

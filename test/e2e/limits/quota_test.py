@@ -144,6 +144,7 @@ class Quota(unittest.TestCase):
                 statuses = (node.request("POST", "/key", json.dumps(batch)).status for batch in batches)
                 self.assertEqual(next((status for status in statuses if status != 200), None), 507)
                 self.assertEqual(node.request("GET", "/v1/kv/0-0").status, 200)
+                wait_until("the finding", lambda: b"The cluster's memory quota" in cluster.client("status").stdout)
 
 
 class AutomaticCompaction(unittest.TestCase):

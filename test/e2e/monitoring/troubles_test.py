@@ -296,11 +296,24 @@ class GeneralSignals(TroubleCase):
         member = self.enterContext(EtcdCluster(3)).members[0].start()
         wait_until("the reason", lambda: b'keeps reporting "waiting for' in
                    run_client("-endpoints", member.client_url, "status").stderr, DETECTION_S, 0.5)
+        response = request(member.http_port, "GET", "/readyz")
+        self.assertEqual(response.status, 503)
+        self.assertNotIn(b"data_corruption failed", response.body)
+
+    def test_the_quota_of_a_member_that_is_down(self):
+        self.start()
+        self.leader.put("a", "x" * 900_000)
+        self.follower.terminate()
+        findings = self.expect("quota-exceeded", self.follower.start("-quota-bytes", "1MiB"))
+        self.assertNotIn("while it is down", findings["quota-exceeded"]["advice"])
+        self.follower.kill()
+        wait_until("the advice", lambda: b"applies even while it is down" in self.cluster.client("status").stdout)
 
     def test_a_client_at_the_peer_port(self):
         self.start(Cluster(1, secure=True))
         self.repeat(lambda: request(self.leader.raft_port, "GET", "/health"), 0.3)
-        self.expect("failing-client", self.leader, "a connection to the peer port")
+        findings = self.expect("failing-client", self.leader, "a connection to the peer port")
+        self.assertIn("either a member", findings["failing-client"]["consequence"])
 
     def test_a_background_operation_that_keeps_failing(self):
         self.start(Cluster(1, secure=True))

@@ -63,7 +63,9 @@ TEST_CASE_FIXTURE(ProbedNode, "the probes of a healthy node have etcd's bodies")
   CHECK(get("/readyz?verbose&exclude=data_corruption&exclude=non_learner&exclude=unknown") ==
         "200 [+]serializable_read ok\n[+]linearizable_read ok\nok\n");
   status.service = assess_service({.disk_space = DiskSpace::low});
-  CHECK(get("/readyz?verbose").ends_with("\nwarning: the disk is full\nok\n"));
+  CHECK(get("/readyz?verbose")
+            .ends_with("\nwarning: the disk is full on this member, or on a voter that it needs "
+                       "for a quorum\nok\n"));
 }
 
 TEST_CASE_FIXTURE(ProbedNode, "a node that cannot write is ready, but not healthy") {
