@@ -308,7 +308,7 @@ int verify(bool is_json, const cli::Invocation& invocation) {
       {},
       fmt::format("All {} files are intact. The last one is from {}.\n",
                   archive.files().size(),
-                  format_rfc3339_us(archive.files().back().time)));
+                  format_rfc3339_us(archive.spans().back().back().time)));
 }
 
 }  // namespace

@@ -214,7 +214,11 @@ std::optional<std::string> read_auth_records(const std::string& base_path) {
     const store::etcd::BoltFile bolt(input.bytes());
     std::string records;
     for (const char* bucket : {"auth", "authRoles", "authUsers"}) {
-      bolt.for_each(bucket, [&](auto key, auto value) { records.append(key).append(value); });
+      bolt.for_each(bucket, [&](auto key, auto value) {
+        if (key != "authRevision") {  // Logins advance it too.
+          records.append(key).append(value);
+        }
+      });
     }
     return records;
   } catch (const std::runtime_error&) {
@@ -258,8 +262,33 @@ void warn_about_users(const store::archive::Archive& archive,
   }
 }
 
+// How far a restore must advance the revision.
+struct Bump {
+  std::uint64_t amount = 0;
+  // `graftd restore` gets that far by itself. Its default is safer than a number, which would reuse
+  // revisions if the restore were repeated.
+  bool is_default_enough = false;
+};
+
 // Clients may have seen any revision in the archive, some that it has missed, and those of an
 // earlier restore. The bump follows the clock in order to pass them all.
+Bump choose_bump(const store::archive::Archive& archive, const store::archive::Moment& moment) {
+  const kv::BumpRevision clock = node::make_revision_bump(0);
+  const auto highest = std::ranges::max(archive.files(), {}, &store::archive::ArchiveFile::to);
+  const Revision unused =
+      kv::restored_revision(highest.to, highest.time.time_since_epoch().count(), clock);
+  const Revision by_default =
+      kv::restored_revision(moment.revision, moment.time.time_since_epoch().count(), clock);
+  Bump bump{.amount = unused.value - moment.revision.value,
+            .is_default_enough = by_default >= unused};
+  // A source that is level with the clock may overtake it before the operator has stopped it.
+  constexpr std::uint64_t margin = 1'000'000'000;
+  if (unused.value - highest.to.value < margin) {
+    bump.amount += margin;
+  }
+  return bump;
+}
+
 int export_archive(const ExportFlags& flags, const cli::Invocation& invocation) {
   const std::string& file = invocation.operands[1];
   cli::Progress progress(invocation.streams, "Reading " + invocation.operands[0]);
@@ -272,13 +301,7 @@ int export_archive(const ExportFlags& flags, const cli::Invocation& invocation) 
       export_snapshot(archive, moment, [&](std::string_view bytes) { output.write(bytes); });
   output.commit();
   progress.clear();
-  const auto highest = std::ranges::max(archive.files(), {}, &store::archive::ArchiveFile::to);
-  const Revision unused = kv::restored_revision(
-      highest.to, highest.time.time_since_epoch().count(), node::make_revision_bump(0));
-  // A source that is level with the clock may overtake it before the operator has stopped it.
-  constexpr std::uint64_t margin = 1'000'000'000;
-  const std::uint64_t bump = unused.value - moment.revision.value +
-                             (unused.value - highest.to.value < margin ? margin : 0);
+  const Bump bump = choose_bump(archive, moment);
   const std::string time = format_rfc3339_us(moment.time);
   const std::string users_time = format_rfc3339_us(moment.base->time);
   std::cerr << (moment.caveat.empty() ? "" : "graftd export: " + moment.caveat + "\n");
@@ -297,7 +320,7 @@ int export_archive(const ExportFlags& flags, const cli::Invocation& invocation) 
                                      {"time", time},
                                      {"keys", keys},
                                      {"users_time", users_time},
-                                     {"bump_revision", bump},
+                                     {"bump_revision", bump.amount},
                                      {"caveat", moment.caveat}}
               << "\n";
     return 0;
@@ -317,8 +340,9 @@ int export_archive(const ExportFlags& flags, const cli::Invocation& invocation) 
       "      --name NAME --data-dir DIR --initial-cluster NAME=URL,... "
       "--initial-advertise-peer-urls URL\n"
       "or, for graftd:\n"
-      "  graftd restore -id NAME -bump-revision {5} -initial-cluster NAME=URL,... {3} DIR\n"
+      "  graftd restore -id NAME{6} -initial-cluster NAME=URL,... {3} DIR\n"
       "Then start the members. The bump of the revision makes all clients read their keys again.\n"
+      "A printed bump is good for one restore, so export again before another.\n"
       "With etcd 3.4, use etcdctl without --bump-revision and --mark-compacted, and restart all "
       "clients.\n",
       keys,
@@ -326,7 +350,8 @@ int export_archive(const ExportFlags& flags, const cli::Invocation& invocation) 
       moment.revision.value,
       cli::shell_quote(file),
       origin,
-      bump);
+      bump.amount,
+      bump.is_default_enough ? "" : fmt::format(" -bump-revision {}", bump.amount));
   return 0;
 }
 

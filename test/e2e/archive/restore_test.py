@@ -205,13 +205,25 @@ class RestoreFromGraftd(ArchiveCase):
         shutil.rmtree(source.directory)
         blanks = {"NAME": source.name, "DIR": source.directory, "URL": source.peer_url,
                   "NAME=URL,...": self.cluster.initial_cluster()}
-        execute(*(blanks.get(word, word) for word in shlex.split(command)))
+        arguments = [blanks.get(word, word) for word in shlex.split(command)]
+        execute(*arguments)
         self.assertEqual(self.cluster.run(program).keys(), expected)
         self.assertGreater(revision_of(source), highest)
         self.assertGreater(source.history(good)[0], highest, "a client's watch must be canceled")
+        return source, arguments
 
     def test_the_printed_command_restores_graftd_beyond_every_archived_revision(self):
         self.follow_printed_command("graftd", GRAFTD, output)
+
+    def test_repeating_the_printed_command_reuses_no_revision(self):
+        source, arguments = self.follow_printed_command("graftd", GRAFTD, output)
+        source.put(b"lost")
+        seen = revision_of(source)
+        self.cluster.stop()
+        shutil.rmtree(source.directory)
+        output(*arguments)
+        self.cluster.run(GRAFTD)
+        self.assertGreater(revision_of(source), seen)
 
     def test_a_second_export_passes_the_revisions_of_the_first_restore(self):
         source, archive = self.start_source()
