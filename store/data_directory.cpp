@@ -317,6 +317,29 @@ bool DataDirectory::is_displaced() const {
   return named.st_dev != opened.st_dev || named.st_ino != opened.st_ino;
 }
 
+bool DataDirectory::try_reopen() {
+  struct stat opened{};
+
+  if (fstat(directory_.get(), &opened) != 0 || opened.st_nlink > 0) {
+    return false;
+  }
+  std::error_code ignored;
+  if (!std::filesystem::is_empty(real_path_, ignored) ||
+      access(real_path_.c_str(), W_OK | X_OK) != 0) {
+    return false;
+  }
+  const FileDescriptor successor(
+      open(real_path_.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
+  if (!successor || flock(successor.get(), LOCK_EX | LOCK_NB) != 0) {
+    return false;
+  }
+  if (syncfs(successor.get()) != 0) {  // The directory's parents may be new too.
+    return false;
+  }
+  // The descriptor keeps its number, because other threads use it.
+  return dup3(successor.get(), directory_.get(), O_CLOEXEC) >= 0;
+}
+
 // Unlike stat(), this asks for no timestamps, which would make the file's next write update them.
 std::uint64_t DataDirectory::inode_of(const std::string& name) const {
   struct statx info{};

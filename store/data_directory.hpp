@@ -153,6 +153,10 @@ class DataDirectory {
   // Returns true if the directory was deleted, moved or replaced, so that the next start would not
   // find what is written now. The stores then behave as on a full disk.
   bool is_displaced() const;
+  // If the directory was deleted, and an empty one that this process can write and lock has taken
+  // its place, continues in that one and returns true. The stores then find their files deleted,
+  // and write them again. Thread-safe.
+  bool try_reopen();
   // Returns the inode number of the file `name`, or 0 if there is none. While a file is open, no
   // other file gets its number, so a change shows that it was deleted or replaced.
   std::uint64_t inode_of(const std::string& name) const;

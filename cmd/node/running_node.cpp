@@ -2,6 +2,7 @@
 
 #include "cmd/cli/flag_values.hpp"
 #include "cmd/cli/logging/log.hpp"
+#include "cmd/cli/quoting.hpp"
 #include "cmd/cli/system_info.hpp"
 #include "cmd/node/monitoring/run_history.hpp"
 #include "cmd/node/node.hpp"
@@ -291,17 +292,31 @@ http::Response RunningNode::chaos(const http::Request& request) {
   });
 }
 
+// Returns false while the member has no data directory. It does not create one by itself, because
+// the operator may have meant to wipe the member.
+bool RunningNode::keep_directory() {
+  if (!directory_.is_displaced()) {
+    return true;
+  }
+  if (directory_.try_reopen()) {
+    asio::post(loop_, [this] { member_.repair_record(); });
+    return true;
+  }
+  logging::log_persistent_warning(
+      "data directory was deleted or moved; not voting or acknowledging entries",
+      {{"data_dir", options_.data_directory},
+       {"hint",
+        fmt::format(
+            "do not stop this process if it has the last copy of the data; put the directory back "
+            "or, if it was deleted, run `mkdir -p -m 700 {}` as this process's user",
+            cli::shell_quote(directory_.real_path_of("")))}});
+  return false;
+}
+
 LogWriterThread::Callbacks RunningNode::log_writer_callbacks() {
   const auto check_space = [this](bool out_of_space) {
-    const bool is_displaced = directory_.is_displaced();
-    if (is_displaced) {
-      logging::log_persistent_warning(
-          "data directory was deleted or moved; not voting or acknowledging entries",
-          {{"data_dir", options_.data_directory},
-           {"hint",
-            "this process may have the last copy of the data, so take a backup with `graftd client "
-            "snapshot save` before you stop it"}});
-    }
+    const bool is_displaced = !keep_directory();
+
     if (const auto change =
             disk_space_.check(out_of_space || is_displaced, snapshot_writer_.is_blocked())) {
       is_disk_short_ = change->space != DiskSpace::enough;

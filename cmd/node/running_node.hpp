@@ -111,6 +111,7 @@ class RunningNode {
 
  private:
   void start(OpenedStore& opened);
+  bool keep_directory();
   LogWriterThread::Callbacks log_writer_callbacks();
   replica::Callbacks replica_callbacks();
   peers::Callbacks peer_callbacks();
@@ -142,7 +143,7 @@ class RunningNode {
   ClientServer& client_server_;
   InFlightRequests& requests_;
   Liveness& liveness_;
-  const store::DataDirectory& directory_;
+  store::DataDirectory& directory_;
   // Whether the messages of Policy::etcd_log_lines have been logged.
   bool has_logged_ready_ = false;
   bool has_logged_link_ = false;

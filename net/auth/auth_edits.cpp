@@ -159,9 +159,15 @@ std::optional<kv::Error> revoke_token(AuthState& state, const std::string& id) {
   return state.tokens.erase(id) == 0 ? std::optional(not_found_error("token", id)) : std::nullopt;
 }
 
-void prune_tokens(AuthState& state, WallInstant now) {
+void prune_login_tokens(AuthState& state, WallInstant now) {
   std::erase_if(state.tokens, [now](const auto& entry) {
-    return entry.second.is_expired(entry.second.from_login ? now - expired_login_retention : now);
+    return entry.second.from_login && entry.second.is_expired(now - expired_login_retention);
+  });
+}
+
+void prune_api_tokens(AuthState& state, WallInstant now) {
+  std::erase_if(state.tokens, [now](const auto& entry) {
+    return !entry.second.from_login && entry.second.is_expired(now - std::chrono::days(1));
   });
 }
 

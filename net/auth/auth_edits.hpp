@@ -48,9 +48,11 @@ std::optional<kv::Error> add_token(AuthState& state,
 // Removes the token with the ID `id`. Returns nullopt on success, or `not_found`.
 std::optional<kv::Error> revoke_token(AuthState& state, const std::string& id);
 
-// Removes the tokens that have expired at `now`, but login tokens only after
-// expired_login_retention.
-void prune_tokens(AuthState& state, WallInstant now);
+// Removes the login tokens that expired at least expired_login_retention before `now`.
+void prune_login_tokens(AuthState& state, WallInstant now);
+// Removes the other tokens that expired at least a day before `now`. Their clients cannot replace
+// them, and this member's clock may be wrong, so call it only when such a token is added.
+void prune_api_tokens(AuthState& state, WallInstant now);
 
 // Returns `conflict` if the change from `before` to `after` would lock out all administrators,
 // otherwise nullopt. There are two such cases. Either `after` has authentication enabled but no

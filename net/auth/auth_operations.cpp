@@ -89,7 +89,7 @@ void apply_edit(const AuthOperation& op, const AuthEdit& edit, const std::functi
     if (error) {
       return op.fail(*error);
     }
-    prune_tokens(after, authorizer_of(op).wall_now());
+    prune_login_tokens(after, authorizer_of(op).wall_now());
     write_auth_state(op, before, after, done, [=] {
       if (authorizer_of(op).now() >= op.deadline) {
         return op.fail(
@@ -299,7 +299,11 @@ void issue_token(const AuthOperation& op,
                  const AuthEdit& prepare,
                  const TokenCallback& done) {
   const IssuedToken issued = generate_token(token);
-  update_auth_state(op, adding_token(issued, prepare), [done, issued] { done(issued); });
+  const auto prune_and_prepare = [prepare, now = authorizer_of(op).wall_now()](AuthState& state) {
+    prune_api_tokens(state, now);
+    return prepare(state);
+  };
+  update_auth_state(op, adding_token(issued, prune_and_prepare), [done, issued] { done(issued); });
 }
 
 void log_in(const AuthOperation& op, const LoginRequest& login, const TokenCallback& done) {

@@ -42,7 +42,7 @@ using TokenCallback = std::function<void(const IssuedToken&)>;
 void read_auth_state(const AuthOperation& op, std::function<void(const ActiveAuthState&)> done);
 
 // Applies `edit` to the latest auth state and replicates the result by compare-and-swap, retrying
-// on conflicts until `op.deadline`. Also prunes expired tokens and audits the change. Calls `done`
+// on conflicts until `op.deadline`. Also prunes expired logins and audits the change. Calls `done`
 // once the change is committed, or without writing if `edit` changes nothing. Updates take turns.
 //
 // Calls `op.fail` instead if `edit`, the read or the write fails, if the change would lock out the

@@ -472,7 +472,7 @@ class RuleEvaluation {
            .consequence = "The member hands over its leadership. If a majority is affected, the "
                           "cluster accepts no writes.",
            .advice = "Check the free inodes (df -i) and the disk quota. If the data directory was "
-                     "deleted or moved, take a backup before you stop the member.",
+                     "deleted or moved, do not stop the member, and follow the hint in its log.",
            .sample = "disk_full=true"});
     } else if (report.disk_full ||
                (report.disk_free_bytes && *report.disk_free_bytes < report.disk_reserve_bytes)) {

@@ -1,11 +1,13 @@
 """Tests a member whose open files are deleted or replaced between two scrubs."""
 
 import os
+import re
 import shutil
+import subprocess
 
-from e2e.repair.damage_test import DamageTest, client_status, files, run, wait_saved
+from e2e.repair.damage_test import PAIRS, DamageTest, client_status, files, run, wait_saved
 from e2e.storage.large_values import post, status
-from harness import GRAFTD, wait_until
+from harness import GRAFTD, gateway, wait_until
 
 
 def replace_with_copy(path):
@@ -50,7 +52,7 @@ class DeletedFiles(DamageTest):
 
     def assert_refuses_writes(self):
         wait_until("the finding", lambda: "cannot write to its data directory" in client_status(self.member).stdout)
-        self.assertIn("take a backup with `graftd client snapshot save`", self.member.last_log())
+        self.assertIn("do not stop this process", self.member.last_log())
         for path in ("kv/put", "kv/deleterange"):
             self.assertNotEqual(post(self.member, path, key=b"last").status, 200)
 
@@ -75,3 +77,24 @@ class DeletedFiles(DamageTest):
         wait_until("the recovery", lambda: status(self.member)["disk_space"] == "enough")
         self.member.put(b"again")
         self.assert_repaired_on_disk(self.member, 0)
+
+
+class DeletedDirectories(DamageTest):
+    def test_all_members_write_their_data_again_when_the_operator_follows_the_hint(self):
+        members = self.form(3, "0s")
+        for member in members:
+            wait_saved(member)
+            shutil.rmtree(member.directory)
+        commands = [wait_until("the hint", lambda: re.search("`(mkdir .*?)`", member.last_log()))[1]
+                    for member in members]
+        for command in commands:
+            subprocess.run(command, shell=True, check=True)
+        for member in members:
+            wait_until("the values", lambda: files(member, "values-*"))
+            wait_until("a write", lambda: post(member, "kv/put", key=b"again").status == 200)
+        self.cluster.stop()
+        self.cluster.run(GRAFTD)
+        for member in members:
+            self.assertIn("kvs", member.call("kv/range", key=b"again"))
+            for key, value in PAIRS.items():
+                self.assertEqual(member.call("kv/range", key=key)["kvs"][0]["value"], gateway.b64(value))

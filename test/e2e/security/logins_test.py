@@ -108,6 +108,21 @@ class HostileLogins(unittest.TestCase):
 
 class Logins(unittest.TestCase):
     @unittest.skipUnless(FAKETIME, "libfaketime is not installed: apt-get install libfaketime")
+    def test_a_login_on_a_member_whose_clock_is_ahead_deletes_no_api_token(self):
+        if is_sanitized():
+            self.skipTest("libfaketime cannot be preloaded before a sanitizer")
+        with Cluster(1, secure=True) as cluster:
+            node = start_with_password(cluster)
+            token = cluster.client("token", "new", "till", "-ttl", "6h").stdout.decode().strip()
+            ahead = {"LD_PRELOAD": FAKETIME[0], "FAKETIME": "+10d", "FAKETIME_DONT_FAKE_MONOTONIC": "1"}
+            for node.environment, expected in ((ahead, 401), ({}, 200)):
+                node.terminate()
+                node.start()
+                cluster.wait_leader()
+                self.assertEqual(send(node, "POST", "/v1/login", credentials()).status, 200)
+                self.assertEqual(status_of(node, token), expected)
+
+    @unittest.skipUnless(FAKETIME, "libfaketime is not installed: apt-get install libfaketime")
     def test_a_login_in_use_is_extended_and_its_expiry_does_not_end_a_watch(self):
         with Cluster(1, secure=True) as cluster:
             if is_sanitized():
