@@ -281,8 +281,10 @@ Bump choose_bump(const store::archive::Archive& archive, const store::archive::M
       kv::restored_revision(moment.revision, moment.time.time_since_epoch().count(), clock);
   Bump bump{.amount = unused.value - moment.revision.value,
             .is_default_enough = by_default >= unused};
-  // A source that is level with the clock may overtake it before the operator has stopped it.
-  constexpr std::uint64_t margin = 1'000'000'000;
+  // A source that is level with the clock may overtake it before the operator has stopped it. The
+  // margin is small, because a later restore that follows the clock is safe only once the clock has
+  // passed it, which takes 200 s.
+  constexpr std::uint64_t margin = 10'000'000;
   if (unused.value - highest.to.value < margin) {
     bump.amount += margin;
   }
@@ -342,7 +344,8 @@ int export_archive(const ExportFlags& flags, const cli::Invocation& invocation) 
       "or, for graftd:\n"
       "  graftd restore -id NAME{6} -initial-cluster NAME=URL,... {3} DIR\n"
       "Then start the members. The bump of the revision makes all clients read their keys again.\n"
-      "A printed bump is good for one restore, so export again before another.\n"
+      "Use the same file and the same bump on every member, or etcd's members diverge.\n"
+      "If you later restore the whole cluster again, export again first, to get a new bump.\n"
       "With etcd 3.4, use etcdctl without --bump-revision and --mark-compacted, and restart all "
       "clients.\n",
       keys,

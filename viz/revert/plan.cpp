@@ -281,8 +281,9 @@ bool Scope::covers(const std::string& operand, std::string_view key) const {
   if (match == Match::exact) {
     return key == operand;
   }
-  return key.find('\0') == std::string_view::npos &&
-         fnmatch(operand.c_str(), std::string(key).c_str(), 0) == 0;
+  std::string text(key);
+  std::replace(text.begin(), text.end(), '\0', '\1');  // Wildcards must match NUL bytes too.
+  return fnmatch(operand.c_str(), text.c_str(), 0) == 0;
 }
 
 bool Scope::covers(std::string_view key) const {

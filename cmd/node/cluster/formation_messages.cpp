@@ -60,6 +60,11 @@ constexpr std::string_view lost_store =
     "empty cluster; start the other members and restart this node; only if it still does not join, "
     "{replace}; if none has the data, move the directory aside, and restore a backup or start "
     "without data";
+constexpr std::string_view partly_restored =
+    "this data directory was restored from a backup, but the cluster at {address} was not "
+    "restored from that backup at the same time; to keep that cluster's data, {replace}; to lose "
+    "the writes since "
+    "the backup instead, stop all members and restore the same file on each; {keep}";
 constexpr std::string_view etcd_wait = "waiting for the other members of the etcd cluster";
 constexpr std::string_view etcd_difference = "the members of the etcd cluster have different data";
 constexpr std::string_view misplaced = "this node is not at its registered peer address";
@@ -159,13 +164,8 @@ constexpr Text texts[] = {
      refusal,
      "rejected by the cluster: {rejection}",
      exit_rejected},
-    {Rule::other_backup,
-     &Facts::always,
-     refusal,
-     "this data directory was restored from a backup, but the cluster at {address} was not "
-     "restored from that backup; to keep that cluster's data, {replace}; to lose the writes since "
-     "the backup instead, stop all members and restore the same file on each; {keep}",
-     exit_rejected},
+    {Rule::other_backup, &Facts::always, refusal, partly_restored, exit_rejected},
+    {Rule::lost_data, &Facts::was_restored, refusal, partly_restored, exit_rejected},
     {Rule::lost_data,
      &Facts::has_peer_leader,
      refusal,

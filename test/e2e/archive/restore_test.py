@@ -225,6 +225,13 @@ class RestoreFromGraftd(ArchiveCase):
         self.cluster.run(GRAFTD)
         self.assertGreater(revision_of(source), seen)
 
+    def test_the_printed_bump_stays_within_minutes_of_the_clock(self):
+        source, _ = self.follow_printed_command("graftd", GRAFTD, output)
+        backup = os.path.join(self.cluster.directory, "restored.backup")
+        output("client", "-endpoints", f"127.0.0.1:{source.http_port}", "snapshot", "save", backup)
+        exported = json.loads(output("export", "-json", "-at", revision_of(source), backup, backup + "2"))
+        self.assertLess(exported["bump_revision"], 600 * 50_000)
+
     def test_a_second_export_passes_the_revisions_of_the_first_restore(self):
         source, archive = self.start_source()
         source.put(b"key")

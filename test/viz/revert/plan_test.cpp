@@ -44,6 +44,7 @@ TEST_CASE("a scope selects prefixes, single keys, patterns or deleted keys") {
         Lines{"change a", "restore a/b/c", "restore ab", "delete ac"});
   CHECK(plan({{"a"}, Scope::Match::exact}, past, present) == Lines{"change a"});
   CHECK(plan({{"a*c"}, Scope::Match::glob}, past, present) == Lines{"restore a/b/c", "delete ac"});
+  CHECK(Scope{{"a*c"}, Scope::Match::glob}.covers(std::string("a\0c", 3)));
   CHECK(plan({.operands = {"a"}, .only_deleted = true}, past, present) ==
         Lines{"restore a/b/c", "restore ab"});
   CHECK_THROWS_AS(plan({{"a", "typo"}}, past, present), PlanError);
