@@ -242,6 +242,28 @@ def test_replacing_a_lost_volume(release):
         release.follow("delete pvc/data-graftd-0")
 
 
+def test_giving_up_a_node(cluster, release):
+    release.install()
+    release.wait_for_voters()
+    node = cluster.nodes[2]
+    (lost,) = (pod["metadata"]["name"] for pod in get("pods")["items"] if pod["spec"]["nodeName"] == node.name)
+    other = "graftd-0" if lost == "graftd-1" else "graftd-1"
+    with release.under_writes():
+        node.run("systemctl", "stop", "kubelet")
+        try:
+            run("kubectl", "wait", "--for=condition=Ready=Unknown", "--timeout=3m", f"node/{node.name}")
+            release.follow("kubectl get nodes")
+            node.run("pkill", "-KILL", "-f", "^graftd node")
+            release.shell(f"NODE={node.name}\n" + release.block("kubectl taint"))
+            wait("a new pod", lambda: "Pending" in attempt(run, "kubectl", "get", "pod", lost))
+            release.shell(release.block("graftd client leader").replace("graftd-1", other))
+            release.shell(release.block("delete pvc/data-graftd-0").replace("graftd-0", lost))
+        finally:
+            # The node returns in the role of a spare one.
+            attempt(run, "kubectl", "taint", "node", node.name, "node.kubernetes.io/out-of-service-")
+            node.run("systemctl", "start", "kubelet")
+
+
 def test_moving_a_data_directory_aside(release):
     release.install()
     release.wait_for_voters()
