@@ -107,8 +107,10 @@ class FullDisk(unittest.TestCase):
         wait_until("another leader", lambda: any(node.is_leader() for node in cluster.nodes[1:]))
         wait_until("the finding", lambda: leader.status()["health"]["disk_full"])
 
+        counts = iter(range(1, 100))  # One is enough for a new file, but not for SQLite's journal as well.
+
         def has_saved_with_another_inode():
-            leave_inodes(1)  # Enough for a database, but not for its journal.
+            leave_inodes(next(counts))
             return leader.status()["snapshot_index"] > 8
         wait_until("a snapshot", has_saved_with_another_inode, 30, 1)
         leave_inodes(100)
