@@ -300,7 +300,10 @@ class Session {
       }
       // The writer continues the highest number, which may belong to an abandoned branch.
       const std::vector<store::archive::Span>& spans = archive.spans();
-      if (spans.size() > 1 && are_branches(spans[spans.size() - 2], spans.back())) {
+      const auto is_other_branch = [&](const store::archive::Span& span) {
+        return are_branches(span, spans.back());
+      };
+      if (std::any_of(spans.begin(), spans.end() - 1, is_other_branch)) {
         throw HistoryBreak("the directory had two branches of the archive");
       }
       return store::archive::read_tail(archive);

@@ -240,10 +240,14 @@ std::string format_spans(const boost::json::array& spans) {
   }
   std::string text = cli::format_table(std::move(rows));
   for (std::size_t i = 1; i < spans.size(); ++i) {
-    text += fmt::format("Gap from {} to {}, because {}.\n",
-                        cli::field_text(spans[i - 1], "to"),
-                        cli::field_text(spans[i], "from"),
-                        cli::field_text(spans[i], "gap_reason"));
+    const std::string end = cli::field_text(spans[i - 1], "to");
+    const std::string start = cli::field_text(spans[i], "from");
+    const std::string reason = cli::field_text(spans[i], "gap_reason");
+    if (start < end) {
+      text += fmt::format("Overlap before {}, because {}.\n", end, reason);
+    } else {
+      text += fmt::format("Gap from {} to {}, because {}.\n", end, start, reason);
+    }
   }
   return text;
 }

@@ -32,6 +32,20 @@ bool covers(const Span& span, const When& when) {
                               *when.time <= span.back().time);
 }
 
+// Returns the span whose file numbers directly precede those of `next`, or null. If there are
+// branches, it need not be the neighbor in `spans`.
+Span* find_previous(std::vector<Span>& spans, const Span& next) {
+  Span* previous = nullptr;
+  for (Span& span : spans) {
+    const bool precedes = span.back().archive_id() == next.front().archive_id() &&
+                          span.back().number < next.front().number;
+    if (precedes && (previous == nullptr || span.back().number > previous->back().number)) {
+      previous = &span;
+    }
+  }
+  return previous;
+}
+
 // A change of the users does not advance the revision, so a base at `revision` itself can have
 // users from long after that revision was written.
 Moment moment_of_write(const Span& span, Revision revision) {
@@ -125,11 +139,11 @@ Archive::Archive(std::string path, Progress progress)
     file.time = WallInstant(Duration(summary.time_us));
   }
   spans_ = find_spans(files_);
-  for (std::size_t i = 1; i < spans_.size(); ++i) {
-    if (Span& span = spans_[i - 1]; !span.bases.empty() && !are_branches(span, spans_[i]) &&
-                                    first_header(spans_[i]).refutes_previous) {
-      std::erase_if(span.segments,
-                    [&](const ArchiveFile* file) { return file > span.bases.back(); });
+  for (const Span& span : spans_) {
+    Span* previous = find_previous(spans_, span);
+    if (previous != nullptr && !previous->bases.empty() && first_header(span).refutes_previous) {
+      std::erase_if(previous->segments,
+                    [&](const ArchiveFile* file) { return file > previous->bases.back(); });
     }
   }
 }
@@ -276,6 +290,11 @@ Moment Archive::find(const When& when) {
     Moment moment =
         when.revision ? moment_of_write(span, *when.revision) : find_time(span, *when.time);
     if (found && digest_at(*this, *found) != digest_at(*this, moment)) {
+      if (found->base->generation == moment.base->generation) {
+        throw ArchiveError(describe(when) +
+                           " is ambiguous, because two branches of the archive have different "
+                           "keys; give a time instead");
+      }
       throw ArchiveError(fmt::format(
           "{0} is ambiguous, because the source had different keys in two generations; give {1}the "
           "directory of one generation: {2}/{3} or {2}/{4}",
@@ -398,7 +417,7 @@ std::string Archive::describe_gap_before(const Span& span) {
   if (before.archive_id() != span.front().archive_id()) {
     return "an archiver began in an empty directory";
   }
-  if (are_branches(*(&span - 1), span)) {
+  if (span.front().number <= before.number) {
     return "the archiver's directory was rolled back, or two archivers share this copy";
   }
   const std::string reason = first_header(span).reason;

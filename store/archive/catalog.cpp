@@ -109,6 +109,13 @@ Link* find_predecessor(std::deque<Link>& links, const ArchiveFile& file) {
   return best;
 }
 
+bool has_repeated_numbers(std::span<const ArchiveFile> files) {
+  const auto repeats = [](const ArchiveFile& previous, const ArchiveFile& file) {
+    return previous.archive_id() == file.archive_id() && file.number <= previous.number;
+  };
+  return std::adjacent_find(files.begin(), files.end(), repeats) != files.end();
+}
+
 Span span_ending_with(const Link& last) {
   Span span;
   for (const Link* link = &last; link != nullptr; link = link->previous) {
@@ -217,15 +224,13 @@ std::vector<Span> find_spans(std::span<const ArchiveFile> files) {
   }
   std::vector<Span> spans;
   for (const Link& link : links) {
-    if (link.is_continued) {
-      continue;
+    if (!link.is_continued) {
+      spans.push_back(span_ending_with(link));
     }
-    // An abandoned branch can have higher numbers than the current one.
-    Span span = span_ending_with(link);
-    const auto newer = std::ranges::find_if(spans, [&](const Span& other) {
-      return are_branches(span, other) && span.back().time < other.back().time;
-    });
-    spans.insert(newer, std::move(span));
+  }
+  // An abandoned branch can have higher numbers and later generations than the current one.
+  if (has_repeated_numbers(files)) {
+    std::ranges::stable_sort(spans, {}, [](const Span& span) { return span.back().time; });
   }
   return spans;
 }

@@ -2,7 +2,8 @@
 
 import shutil
 
-from e2e.archive.archive_case import ArchiveCase, now, values_of
+from e2e.archive.archive_case import ArchiveCase, compact, now, values_of
+from harness.archive import revision_of
 
 
 class Branches(ArchiveCase):
@@ -49,3 +50,21 @@ class Branches(ArchiveCase):
         self.record(1)
         self.fork(3, 3, self.copy_data())
         self.assertIn("ambiguous", self.archive.refusal(4))
+
+    def test_a_later_generation_of_the_abandoned_branch_is_not_the_latest_state(self):
+        self.record(1)
+        path = self.archive.path
+        saved = shutil.copytree(path, f"{path}.saved")
+        self.record(8)
+        for _ in range(3):
+            self.source.put(b"missed")
+        compact(self.source, revision_of(self.source))
+        self.record(1)
+        abandoned = shutil.move(path, f"{path}.abandoned")
+        shutil.move(saved, path)
+        self.record(1)
+        shutil.copytree(abandoned, path, dirs_exist_ok=True)
+        self.assertEqual(self.archive.values(), values_of(self.source))
+        self.source.put(b"later")
+        self.record(1)
+        self.assertEqual(self.archive.values(), values_of(self.source))
