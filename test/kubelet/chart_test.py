@@ -268,11 +268,11 @@ def test_moving_a_data_directory_aside(release):
     release.install()
     release.wait_for_voters()
     with release.under_writes():
-        # A member refuses to start on a directory of a later format.
-        release.shell("kubectl exec graftd-0 -- sh -c 'cd /var/lib/graftd/data/member; rm members; "
-                      "printf 9 | dd of=identity bs=1 seek=30 conv=notrunc'")
+        # A member refuses to start on a directory of an earlier format.
+        release.shell("kubectl exec graftd-0 -- sh -c 'cd /var/lib/graftd/data/member; "
+                      "rm -f snap/db; mkdir -p snap/db; touch snap/db/README'")
         release.shell("kubectl delete --now pod/graftd-0")
-        wait("the refusal", lambda: "has format 9" in log_of("graftd-0"))
+        wait("the refusal", lambda: "no longer reads" in log_of("graftd-0"))
         for step in ("kubectl logs graftd-0", "kubectl debug", "flock", "--now pod/rescue"):
             release.follow(step)
     release.shell("kubectl exec graftd-0 -- test -f /var/lib/graftd/data.old/member/raft.db")
