@@ -22,7 +22,7 @@
 
 namespace graftd::service {
 
-// What an output with a large revision has in addition to its events.
+// The encoded runs and the reserved memory of an output with a large revision.
 struct LargeOutput {
   std::vector<std::string> runs;  // One for each event; see RevisionAssembler::take().
   net::Charge reservation;        // For the bytes that WatchSet::encode() has yet to return.
@@ -149,7 +149,7 @@ class WatchSet : public std::enable_shared_from_this<WatchSet> {
     net::Charge charge;  // Empty once memory has run out; the parts are then only measured.
     RevisionAssembler assembler{};
     std::size_t event_bytes = 0;
-    std::size_t encoded_bytes = 0;  // Of the runs, and of all else that must be sent at once.
+    std::size_t encoded_bytes = 0;  // The size of the runs and of events that are sent together.
     Revision revision{};
     Instant measured_at{};
 

@@ -67,7 +67,7 @@ struct Segment {
   // True if the WAL had data but no complete transaction, because a crash interrupted the first
   // one.
   bool wal_is_torn = false;
-  std::map<std::string, std::uint64_t> inodes;  // Of the open database and WAL, by name.
+  std::map<std::string, std::uint64_t> inodes;  // The inode of each open file, by name.
 };
 
 // A log that has passed the startup checks, together with its contents.
