@@ -2,7 +2,8 @@
 // milliseconds in the file $SLOW_FSYNC_FILE, which may change during the delay. If a word follows
 // the number, the delay applies only to threads whose name contains that word.
 //
-// If $STALLED_READS_FILE is set, nothing is cached, and reads wait while that file exists.
+// If $STALLED_READS_FILE is set, nothing is cached, and reads of value files wait while that file
+// exists. The log stays readable, because its writer also scrubs it.
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -36,9 +37,16 @@ int fsync(int fd) { return delayed(SYS_fsync, fd); }
 
 int fdatasync(int fd) { return delayed(SYS_fdatasync, fd); }
 
+static int is_value_file(int fd) {
+  char link[32];
+  snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
+  char path[4096] = "";
+  return readlink(link, path, sizeof path - 1) > 0 && strstr(path, "/values-") != NULL;
+}
+
 ssize_t pread(int fd, void* out, size_t size, off_t offset) {
   const char* path = getenv("STALLED_READS_FILE");
-  while (path != NULL && access(path, F_OK) == 0) {
+  while (path != NULL && access(path, F_OK) == 0 && is_value_file(fd)) {
     usleep(10000);
   }
   return syscall(SYS_pread64, fd, out, size, offset);

@@ -50,6 +50,7 @@ class ColdReads(ValuesTest):
         for member in self.cluster.members:
             member.delay_fsync(0)
             member.environment.update(STALLED_READS_FILE=str(stall), GRAFTD_HTTP_THREADS="0")
+            member.environment.update(ETCD_CORRUPT_CHECK_TIME="100ms")  # The scrubber stalls too.
         pairs = self.fill(40, 50_000)
         leader = next(member for member in self.cluster.members if status(member)["role"] == "leader")
         term = status(leader)["term"]
