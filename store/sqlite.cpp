@@ -9,6 +9,7 @@
 #include <string>
 #include <sys/statvfs.h>
 #include <system_error>
+#include <unistd.h>
 
 namespace graftd::store {
 
@@ -35,6 +36,11 @@ int system_errno(sqlite3* handle) {
     if (error == 0 && sqlite3_file_control(handle, "main", opcode, &file) == SQLITE_OK) {
       error = last_errno(file);
     }
+  }
+  // SQLite silently opens an unwritable file for reading, and then fails to lock it.
+  if (error == EBADF && sqlite3_db_readonly(handle, "main") == 1 &&
+      access(sqlite3_db_filename(handle, "main"), W_OK) != 0) {
+    return errno;
   }
   return error;
 }

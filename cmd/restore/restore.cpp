@@ -76,15 +76,9 @@ std::vector<UnstartedMember> choose_members(const RestoreOptions& options,
   return members.value_or(std::vector<UnstartedMember>());
 }
 
-// The cluster that a restore has prepared.
-struct Result {
-  ClusterId cluster;
-  Revision revision;
-};
-
 void print_json(const RestoreOptions& options,
                 const store::etcd::Summary& summary,
-                const Result& result) {
+                Revision revision) {
   boost::json::array users;
   for (const std::string& user : summary.users.dropped_passwords) {
     users.emplace_back(to_valid_utf8(user));
@@ -92,10 +86,9 @@ void print_json(const RestoreOptions& options,
   std::cout << boost::json::object{{"directory", to_valid_utf8(options.data_directory)},
                                    {"id", to_valid_utf8(options.id)},
                                    {"from_cluster", to_valid_utf8(summary.cluster.text)},
-                                   {"cluster", result.cluster.text},
                                    {"keys", summary.key_count},
                                    {"backup_revision", summary.revisions.current.value},
-                                   {"revision", result.revision.value},
+                                   {"revision", revision.value},
                                    {"users", summary.users.state.users.size()},
                                    {"roles", summary.users.state.roles.size()},
                                    {"dropped_passwords", users}}
@@ -104,7 +97,7 @@ void print_json(const RestoreOptions& options,
 
 void print_text(const RestoreOptions& options,
                 const store::etcd::Summary& summary,
-                const Result& result) {
+                Revision revision) {
   std::cout << "Restored " << summary.key_count << (summary.key_count == 1 ? " key" : " keys")
             << " from a backup of cluster " << escape_controls(summary.cluster.text)
             << " at revision " << summary.revisions.current.value << " into "
@@ -119,8 +112,7 @@ void print_text(const RestoreOptions& options,
     std::cout
         << "It has an active alarm, which blocks writes until you run `etcdctl alarm disarm`.\n";
   }
-  std::cout << "The new cluster " << result.cluster.text << " starts at revision "
-            << result.revision.value
+  std::cout << "The new cluster starts at revision " << revision.value
             << ". Earlier revisions are marked as compacted, so clients must read their keys "
                "again.\n";
   if (options.initial_cluster.empty()) {
@@ -151,8 +143,9 @@ void warn_about_dropped_passwords(const std::vector<std::string>& users) {
       names);
 }
 
-// Nothing is written before the whole backup has been verified.
-Result write_directory(const RestoreOptions& options, const store::etcd::SnapshotFile& file) {
+// Nothing is written before the whole backup has been verified. Returns the first revision. The
+// cluster ID is provisional, because members that restore the same file later agree on one.
+Revision write_directory(const RestoreOptions& options, const store::etcd::SnapshotFile& file) {
   const store::etcd::Summary& summary = file.summary();
   const Record record{.stage = Record::Stage::restored,
                       .lineage = {.backup_id = summary.digest.value | 1},
@@ -168,24 +161,19 @@ Result write_directory(const RestoreOptions& options, const store::etcd::Snapsho
                             .hash_key = cli::make_hash_key(),
                             .is_forming = true,
                             .version = cluster_version_max};
-  Result result{{},
-                kv::restored_revision(summary.revisions.current,
-                                      summary.time_us,
-                                      node::make_revision_bump(options.bump_revision))};
-  kv::StateMachine data = file.load(result.revision);
+  const Revision revision = kv::restored_revision(
+      summary.revisions.current, summary.time_us, node::make_revision_bump(options.bump_revision));
+  kv::StateMachine data = file.load(revision);
   store::DataDirectory directory(store::member_directory(options.data_directory));
   prepare_directory(directory);
   try {
-    result.cluster =
-        node::create_restored_store(directory, {options.id}, alone, std::move(data), summary.alarms)
-            .stores.log.identity()
-            .cluster;
+    node::create_restored_store(directory, {options.id}, alone, std::move(data), summary.alarms);
   } catch (...) {
     store::state::remove_stores(directory);
     throw;
   }
   node::write_record(directory, record);
-  return result;
+  return revision;
 }
 
 void declare_flags(cli::Command& command, RestoreOptions& options) {

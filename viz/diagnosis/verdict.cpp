@@ -346,7 +346,9 @@ Sentences explain_leadership(const Verdict& verdict, const Testimony& testimony)
   }
   add_standings(verdict, sentences);
   if (sentences.empty()) {
-    sentences.emplace_back("All is well.");
+    // A link can be unsound without a finding, as it briefly is after a restart.
+    const bool all_work = working_voters(verdict, testimony) == testimony.voters();
+    sentences.emplace_back(all_work ? "All is well." : "Writes are available.");
   }
   sentences.insert(sentences.begin() + 1, verdict.leader + " is the leader.");
   add_injected_fault(verdict, sentences);

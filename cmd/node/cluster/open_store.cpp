@@ -274,7 +274,10 @@ class Opener {
     const bool is_quiet = decision.action() == Action::wait && decision.rule != Rule::move &&
                           net::instant_now() - started_at_ < quiet_period;
     if (!explanation.message.empty() && !is_quiet && decision.action() != Action::exit) {
-      logging::log_persistent_warning(explanation.message, {{"detail", explanation.detail}});
+      logging::Message message{explanation.message, {{"detail", explanation.detail}}};
+      // The service state reports a wait, which is over before the first health report.
+      message.is_explained = decision.action() == Action::wait;
+      logging::log_persistent_warning(message);
     }
   }
 
@@ -702,6 +705,12 @@ void check_store(const Options& options, store::DataDirectory& directory) {
     const NodeId node =
         options.id.text.empty() ? store::log::LogStore::stored_node_id(directory) : options.id;
     const auto log = store::log::open_and_verify_log(directory, node);
+    if (record.stage == Record::Stage::evicted && options.confirm_force != log->identity.cluster) {
+      Options named = options;
+      named.id = node;
+      const formation::View view{.cluster = log->identity.cluster};
+      throw StartupError(1, explain({Rule::evicted}, view, record, named, "").detail);
+    }
     const auto lost = store::state::find_lost_writes(directory, *log);
     if (lost && lost->is_only_voter && !options.force_new_cluster) {
       throw only_voter_error(lost->description, options);

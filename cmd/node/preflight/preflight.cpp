@@ -688,6 +688,9 @@ Findings check_directory(const Options& options) {
     return {{Severity::error, existing + " is not a directory; choose another path"}};
   }
   if (access(existing.c_str(), R_OK | W_OK | X_OK) != 0) {
+    if (errno == EROFS) {
+      return {{Severity::error, existing + " is on a read-only file system; mount it writable"}};
+    }
     return {{Severity::error,
              fmt::format("user {} cannot {}: {}; run the check as the user that will run the node, "
                          "or change the owner",

@@ -83,6 +83,17 @@ class Backups(unittest.TestCase):
         self.assertIn(b"has 2 keys", saved.stdout)
         self.assertEqual(saved.stderr, b"")
 
+    def test_every_member_reports_the_same_restore(self):
+        self.cluster.client("snapshot", "save", self.file)
+        outputs = []
+        for name in "ab":
+            directory = os.path.join(self.cluster.directory, name)
+            run = run_graftd("restore", "-id", name, "-initial-cluster", "a=http://a:1,b=http://b:1",
+                             "-bump-revision", "1000", self.file, directory)
+            run.check_returncode()
+            outputs.append(run.stdout.decode().replace(directory, ""))
+        self.assertEqual(*outputs)
+
     def test_a_restored_cluster_has_a_new_id_and_accepts_members(self):
         self.cluster.client("put", "a", "1")
         self.cluster.client("snapshot", "save", self.file)

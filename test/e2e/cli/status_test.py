@@ -1,5 +1,6 @@
 """Tests the table of `graftd client status`."""
 
+import json
 import socket
 import subprocess
 import time
@@ -19,6 +20,17 @@ class Status(unittest.TestCase):
             self.assertIn("not reachable from here", lines[3])
             self.assertEqual(run.returncode, 1)
             self.assertNotIn(b"\x1b", run.stdout)
+
+    def test_a_voter_without_a_sound_link_is_neither_well_nor_an_alarm(self):
+        def member(name, peer):
+            health = {"id": name, "cluster": "c", "role": "leader" if name == "a" else "follower", "follows": "a",
+                      "time_us": 1, "running_us": 60_000_000, "peers": [{"id": peer}]}  # No probe was answered.
+            return Server(200, json.dumps({"id": name, "health": health}).encode())
+
+        with member("a", "b") as one, member("b", "a") as two:
+            run = run_against([one, two], "status")
+            self.assertIn(b"Writes are available. a is the leader. 1 of 2 voters", run.stdout)
+            self.assertEqual(run.returncode, 0)
 
     def test_the_cluster_flag_queries_members_that_are_not_among_the_endpoints(self):
         with Cluster(3) as cluster:

@@ -216,6 +216,16 @@ class StaticBootstrap(unittest.TestCase):
             cluster.wait_voters(3)
             self.assertEqual(len({node.status()["cluster"] for node in nodes}), 1)
 
+    def test_a_wait_for_the_other_nodes_is_no_finding_once_it_is_over(self):
+        with Cluster(2) as cluster:
+            cluster.flags += ["-peers", http_addresses(cluster.nodes)]
+            first, second = cluster.nodes
+            first.start()
+            wait_until("a long wait", lambda: b"keeps reporting" in first.client("status").stderr, 40, 0.5)
+            second.start()
+            cluster.wait_voters(2)
+            self.assertNotIn(b"repeated-warning", cluster.client("status").stdout)
+
     def test_added_nodes_wait_for_the_silent_member_that_has_the_data(self):
         with Cluster(3) as cluster:
             first, *added = cluster.nodes

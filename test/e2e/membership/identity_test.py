@@ -502,6 +502,10 @@ class Bootstrap(unittest.TestCase):
             for node in (others[0].start(), others[1].start("-force-new-cluster")):
                 self.assertEqual(node.process.wait(15), 4)
                 self.assertIn("was removed when a new cluster was forced", node.stderr())
+                checked = run_graftd("node", "check", *node.command()[2:])
+                self.assertEqual(checked.returncode, 1)
+                self.assertRegex(checked.stdout.decode(), f"{node} was removed .* {confirmation} ")
+                run_graftd("node", "check", *node.command(confirmation)[2:]).check_returncode()
 
     def test_a_force_that_names_the_old_cluster_can_be_given_to_every_node(self):
         with Cluster(3) as cluster:

@@ -87,6 +87,7 @@ class Standings(TroubleCase):
         code, output = self.wait_status(f"{survivor.http_port} has no leader. No reachable member can write.", *login)
         self.assertEqual(code, 1)
         self.assertRegex(output, rf"{survivor.http_port}( +-){{7}} +no leader")
+        self.assertIn("the login failed", output)
         entry = json.loads(run_client("-endpoints", survivor.client_url, "-timeout", "3s", *login,
                                       "status", "-o", "json").stdout)[0]
         self.assertEqual((entry["service"], entry["verdict"]["level"], entry["findings"][0]["cause"]),

@@ -7,7 +7,7 @@ import os
 import subprocess
 import unittest
 
-from harness import Cluster, EtcdCluster, SmallDisk, request, run_client, wait_until
+from harness import Cluster, EtcdCluster, SmallDisk, request, run_client, run_graftd, wait_until
 
 MIB = 1 << 20
 
@@ -31,6 +31,17 @@ def fill(port, value_bytes, writers, key_bytes=0):
     with concurrent.futures.ThreadPoolExecutor(writers) as pool:
         list(pool.map(write, range(writers)))
     return keys
+
+
+class ReadOnlyDisk(unittest.TestCase):
+    def test_the_node_and_its_check_name_the_read_only_mount(self):
+        with Cluster(1) as cluster, SmallDisk(cluster.nodes[0].directory, 500 * MIB):
+            node = cluster.start().nodes[0]
+            node.terminate()
+            subprocess.run(["mount", "-o", "remount,ro", node.directory], check=True)
+            self.assertEqual(node.start().process.wait(15), 1)
+            self.assertIn("Read-only file system", node.stderr())
+            self.assertIn(b"mount it writable", run_graftd("node", "check", *node.command()[2:]).stdout)
 
 
 class FullDisk(unittest.TestCase):

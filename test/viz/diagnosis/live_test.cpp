@@ -317,6 +317,7 @@ TEST_CASE_FIXTURE(ThreeReports, "a voter may fail only if the others could do wi
   SUBCASE("a voter that is catching up") { c.service = {ServiceState::recovering}; }
   SUBCASE("a voter that lags") { a.peers[1].lag_us = threshold::lag_us; }
   SUBCASE("a voter whose vote does not count") { c.is_rolled_back = true; }
+  CHECK_FALSE(headline_of({a, b, c}).starts_with("All is well."));
   CHECK(verdict_of({a, b, c}).details.ends_with("2 of 3 voters work normally, and none may fail."));
   CHECK(
       verdict_of({a, b}).details.ends_with("unknown whether the cluster would survive a failure."));
