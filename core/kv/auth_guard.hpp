@@ -27,7 +27,7 @@ struct AuthGuard {
   // request is rejected and must be authorized again.
   Revision auth_revision{};
   // The request may use a lease only if all keys of that lease are in these ranges. With nullopt it
-  // may use any lease.
+  // may use any lease. The ranges are sorted by their first key.
   std::optional<std::vector<KeyRange>> lease_key_ranges{};
   OwnerId owner{};  // Set only if the request grants a lease, or opens or uses a session.
   bool operator==(const AuthGuard&) const = default;

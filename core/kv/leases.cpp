@@ -9,9 +9,10 @@
 namespace graftd::kv {
 
 bool has_only_keys_in(const Lease& lease, const std::vector<KeyRange>& ranges) {
+  auto range = ranges.begin();
   for (auto key = lease.keys.begin(); key != lease.keys.end();) {
-    const auto range = std::ranges::find_if(
-        ranges, [&](const KeyRange& candidate) { return candidate.contains(*key); });
+    range = std::find_if(
+        range, ranges.end(), [&](const KeyRange& candidate) { return candidate.contains(*key); });
     if (range == ranges.end()) {
       return false;
     }

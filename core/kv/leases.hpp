@@ -29,6 +29,7 @@ struct Lease {
 };
 
 // Returns true if every key of the lease is in one of the ranges. Takes logarithmic time per range.
+// Requires: the ranges are sorted by their first key. They may overlap.
 bool has_only_keys_in(const Lease& lease, const std::vector<KeyRange>& ranges);
 
 // Decodes a lease's TTL or a time on the lease clock (Leases::clock()). Fails the reader if the

@@ -142,3 +142,25 @@ TEST_CASE("loading fails if a key is attached to a missing lease") {
   loaded.load("a", {"x", {3}, {{3}, 1, {9}}});
   CHECK(!loaded.finish_loading({{3}, {3}}, {}));
 }
+
+TEST_CASE("the keys of a lease may lie in overlapping ranges") {
+  const std::vector<KeyRange> ranges = {{"a", "c"}, {"a", "f"}, {"b", "d"}, {"e", "h"}, {"x", {}}};
+  Lease lease;
+  for (const char* key : {"a", "c", "d", "g", "z"}) {
+    lease.keys.emplace(key);
+    CHECK(has_only_keys_in(lease, ranges));
+  }
+  lease.keys.emplace("h");
+  CHECK_FALSE(has_only_keys_in(lease, ranges));
+}
+
+TEST_CASE("checking the keys of a lease does not cost keys times ranges" *
+          doctest::test_suite("timing") * doctest::timeout(2)) {
+  Lease lease;
+  std::vector<KeyRange> ranges;
+  for (int number = 100'000; number < 160'000; ++number) {
+    lease.keys.emplace(std::to_string(number));
+    ranges.push_back(single_key_range(std::to_string(number)));
+  }
+  CHECK(has_only_keys_in(lease, ranges));
+}
