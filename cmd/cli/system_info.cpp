@@ -208,6 +208,11 @@ bool is_loopback_host(const std::string& host) {
   return host == "localhost" || host == "::1";
 }
 
+bool is_ip_address(const std::string& host) {
+  in_addr address{};
+  return host.find(':') != std::string::npos || inet_pton(AF_INET, host.c_str(), &address) == 1;
+}
+
 bool is_local_address(const std::string& address) {
   if (address.starts_with("127.")) {
     in_addr parsed{};

@@ -57,6 +57,9 @@ std::vector<std::string> reachable_addresses();
 // if the name does not resolve, there is no route, or the route is via loopback. May block on DNS.
 std::optional<std::string> source_ipv4_address_for(const HostPort& destination);
 
+// Returns true if the host of a valid HostPort is an IPv4 or IPv6 address, and not a name.
+bool is_ip_address(const std::string& host);
+
 // Returns true if the numeric IP address `address` belongs to an active interface of this machine
 // or is in 127.0.0.0/8. Does not resolve names.
 bool is_local_address(const std::string& address);

@@ -18,7 +18,6 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <arpa/inet.h>
 #include <chrono>
 #include <sys/socket.h>
 
@@ -66,11 +65,6 @@ void set_identity(const Settings& settings, node::Options& options) {
   }
 }
 
-bool is_ip_address(const std::string& host) {
-  in_addr address{};
-  return host.find(':') != std::string::npos || ::inet_pton(AF_INET, host.c_str(), &address) == 1;
-}
-
 // Appends the URLs in `field` to `listeners`, except those that are already there.
 void add_listeners(const Settings& settings, UrlsField field, Listeners& listeners) {
   const std::string name = flag_of(field).name();
@@ -85,7 +79,7 @@ void add_listeners(const Settings& settings, UrlsField field, Listeners& listene
       host = "127.0.0.1";
     } else if (host == "0.0.0.0") {
       host = net::all_interfaces;  // In Go, either wildcard accepts both protocols.
-    } else if (listen.path.empty() && !is_ip_address(host)) {
+    } else if (listen.path.empty() && !cli::is_ip_address(host)) {
       throw cli::UsageError(fmt::format(
           "--{}: expected IP in URL for binding ({}); use 0.0.0.0 for all interfaces", name, url));
     }

@@ -20,6 +20,25 @@ bool is_own_host(const std::string& host, const Options& options) {
          host.starts_with(options.id.text + ".");
 }
 
+// One machine may run several of the nodes in -peers on the same port. Any local address therefore
+// counts as this node's only if the node listens on all interfaces or if no entry matches by name.
+std::vector<HostPort> find_own_entries(const Options& options) {
+  const auto find_own = [&](bool accepts_local_addresses) {
+    std::vector<HostPort> own;
+    std::ranges::copy_if(options.peers, std::back_inserter(own), [&](const HostPort& peer) {
+      return peer.port == options.http_advertised.port &&
+             (is_own_host(peer.host, options) ||
+              (accepts_local_addresses && cli::is_local_address(peer.host)));
+    });
+    return own;
+  };
+  const bool listens_everywhere = std::ranges::any_of(options.http_listen, [&](const auto& listen) {
+    return listen.path.empty() && listen.address.port == options.http_advertised.port &&
+           listen.address != options.http_advertised;
+  });
+  return find_own(listens_everywhere || find_own(false).empty());
+}
+
 void validate_initial_cluster(const Options& options) {
   std::set<std::string> seen;
   for (const auto& [name, urls] : options.initial_cluster) {
@@ -82,7 +101,9 @@ formation::Settings make_formation_settings(const Options& options, bool is_memb
       settings.members.push_back({name.text, urls});
     }
   } else if (!options.peers.empty()) {
-    settings.listed_as = to_string(find_self_in_peers(options));
+    if (!is_member || find_own_entries(options).size() == 1) {
+      settings.listed_as = to_string(find_self_in_peers(options));
+    }
     for (const HostPort& address : std::set(options.peers.begin(), options.peers.end())) {
       settings.members.push_back({to_string(address), {}});
     }
@@ -117,23 +138,8 @@ kv::JoinRequest make_own_join_request(const Options& options, StorageId storage_
           .client_urls = options.client_urls};
 }
 
-// One machine may run several of the nodes in -peers on the same port. Any local address therefore
-// counts as this node's only if the node listens on all interfaces or if no entry matches by name.
 HostPort find_self_in_peers(const Options& options) {
-  const auto find_own = [&](bool accepts_local_addresses) {
-    std::vector<HostPort> own;
-    std::ranges::copy_if(options.peers, std::back_inserter(own), [&](const HostPort& peer) {
-      return peer.port == options.http_advertised.port &&
-             (is_own_host(peer.host, options) ||
-              (accepts_local_addresses && cli::is_local_address(peer.host)));
-    });
-    return own;
-  };
-  const bool listens_everywhere = std::ranges::any_of(options.http_listen, [&](const auto& listen) {
-    return listen.path.empty() && listen.address.port == options.http_advertised.port &&
-           listen.address != options.http_advertised;
-  });
-  const std::vector<HostPort> own = find_own(listens_everywhere || find_own(false).empty());
+  const std::vector<HostPort> own = find_own_entries(options);
   if (own.size() != 1) {
     throw StartupError(
         2,

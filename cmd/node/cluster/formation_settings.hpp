@@ -12,7 +12,7 @@
 namespace graftd::node {
 
 // Throws StartupError if the member list is invalid or does not have this node exactly once. As in
-// etcd, Options::initial_cluster is not checked if `is_member` is true. May block on DNS lookups.
+// etcd, the list is not checked if `is_member` is true. May block on DNS lookups.
 formation::Settings make_formation_settings(const Options& options, bool is_member);
 
 // Returns the record of this node as the first voter of a cluster.

@@ -2,6 +2,7 @@
 
 #include "cmd/cli/cluster_client.hpp"
 #include "cmd/cli/credentials.hpp"
+#include "cmd/cli/system_info.hpp"
 #include "cmd/node/options/addresses.hpp"
 #include "net/http/client.hpp"
 #include "net/peers/handshake.hpp"
@@ -10,6 +11,7 @@
 #include <boost/json.hpp>
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <future>
 #include <optional>
 #include <utility>
@@ -76,6 +78,31 @@ bool is_valid(const formation::Report& report) {
          (report.configuration.members.empty() || peers::is_valid_id(report.cluster.text));
 }
 
+// Returns true if `report` is from a cluster that -peers does not describe. An IP address can pass
+// to another deployment while DNS still returns it, and that deployment's members may have the same
+// IDs. Only their host names differ, which proves nothing if -peers has aliases or IP addresses.
+bool is_other_deployment(const Options& options,
+                         const ClusterId& own_cluster,
+                         const formation::Report& report) {
+  const auto is_listed = [&](const std::string& host) {
+    return std::ranges::count(options.peers, host, &HostPort::host) > 0;
+  };
+  const std::string& own_host = options.raft_advertised.host;
+  if (!is_listed(own_host) || cli::is_ip_address(own_host)) {
+    return false;
+  }
+  if (report.cluster == own_cluster ||
+      std::ranges::count(report.lineage.forced_from, own_cluster) > 0) {
+    return false;
+  }
+  const auto has_unlisted_name = [&](const auto& member) {
+    const std::optional<HostPort> address = parse_address(member.second.raft_address);
+    return address && !is_listed(address->host) && !cli::is_ip_address(address->host);
+  };
+  const auto& members = report.configuration.members;
+  return !members.empty() && std::ranges::all_of(members, has_unlisted_name);
+}
+
 }  // namespace
 
 SurveyResult run_survey(const Options& options, const formation::Survey& survey) {
@@ -87,14 +114,18 @@ SurveyResult run_survey(const Options& options, const formation::Survey& survey)
   }
   SurveyResult outcome;
   for (std::size_t i = 0; i < results.size(); ++i) {
-    const EndpointResult result = results[i].get();
+    EndpointResult result = results[i].get();
     std::optional<formation::Report> report = formation::decode_report(result.body.value_or(""));
-    if (report && is_valid(*report)) {
+    if (report && is_other_deployment(options, survey.query.cluster, *report)) {
+      result.error = fmt::format(
+          "{} leads to a cluster with no member in -peers (wait for DNS, or list the members by "
+          "the host names in their -raddr)",
+          survey.endpoints[i].address);
+    } else if (report && is_valid(*report)) {
       report->endpoint = survey.endpoints[i];
       outcome.reports.push_back(*std::move(report));
       continue;
-    }
-    if (result.is_node) {
+    } else if (result.is_node) {
       outcome.reports.push_back({.node = {}, .is_starting = true, .endpoint = survey.endpoints[i]});
     } else if (result.connected) {
       outcome.other_servers.push_back(survey.endpoints[i]);

@@ -1,13 +1,14 @@
 """Tests cluster bootstrap, stale join addresses and peer handshakes from non-members."""
 
 import contextlib
+import pathlib
 import shutil
 import socket
 import threading
 import time
 import unittest
 
-from harness import Cluster, http_addresses, run_graftd, wait_until
+from harness import Cluster, http_addresses, in_own_network, run_graftd, wait_until
 from harness.peer_frames import hello_frame
 
 
@@ -225,6 +226,34 @@ class StaticBootstrap(unittest.TestCase):
             second.start()
             cluster.wait_voters(2)
             self.assertNotIn(b"repeated-warning", cluster.client("status").stdout)
+
+    @in_own_network
+    def test_an_outdated_dns_answer_leads_no_node_into_another_deployment(self):
+        with Cluster(2, flags=["-insecure"]) as cluster:
+            stranger, added = cluster.nodes
+            hosts = pathlib.Path(cluster.directory, "hosts")
+            hosts.write_text("127.0.0.1 node0.production node0.staging node1.staging\n")
+            for node, host in ((stranger, "node0.production"), (added, "node1.staging")):
+                node.raft_host = host
+                node.wrapper = ["unshare", "--mount", "sh", "-c", 'mount --bind "$0" /etc/hosts && exec "$@"', hosts]
+            wait_until("a leader", stranger.start().is_leader)
+            own_entry = f"node1.staging:{added.http_port}"
+            added.start("-peers", f"node0.staging:{stranger.http_port},{own_entry}")
+            wait_until("the explanation", lambda: "leads to a cluster with no member in -peers" in added.stderr())
+            self.assertNotIn(b"node1", stranger.client("members").stdout)
+            added.terminate()
+            added.start("-peers", f"node0.production:{stranger.http_port},{own_entry}")
+            cluster.wait_voters(2)
+
+    def test_a_member_starts_although_the_list_has_lost_it(self):
+        with Cluster(2) as cluster:
+            first, second = cluster.nodes
+            for node in cluster.nodes:
+                node.start("-peers", http_addresses(cluster.nodes))
+            cluster.wait_voters(2)
+            second.terminate()
+            second.start("-peers", http_addresses([first]))
+            cluster.client("put", "key", "value").check_returncode()
 
     def test_added_nodes_wait_for_the_silent_member_that_has_the_data(self):
         with Cluster(3) as cluster:
