@@ -206,11 +206,18 @@ int run_du(Context& context) {
       [](const json::value& body) {
         const json::object total = body.is_object() ? body.get_object() : json::object();
         std::vector<cli::Row> rows = {{"KEYS", "LIVE", "HISTORY", "PREFIX"}};
+        const bool has_memory = total.contains("memory_bytes");
+        if (has_memory) {
+          rows.back().insert(rows.back().begin(), "MEMORY");
+        }
         const auto add_row = [&](const json::object& usage, std::string name) {
           rows.push_back({cli::field_text(usage, "keys"),
                           size_cell(usage, "live_bytes"),
                           size_cell(usage, "history_bytes"),
                           std::move(name)});
+          if (has_memory) {
+            rows.back().insert(rows.back().begin(), size_cell(usage, "memory_bytes"));
+          }
         };
         for (const json::object& segment : objects_in(total, "segments")) {
           add_row(segment, bytes_field(segment, "prefix") + (segment.contains("group") ? "*" : ""));

@@ -114,6 +114,7 @@ UsageRead::UsageRead(KeyRange range, Revision current, Options options)
     : range_(std::move(range)),
       revision_(current),
       counts_history_(options.counts_history),
+      counts_memory_(options.counts_memory),
       totals_(!range_.to && range_.from <= std::string_view("\0", 1) ? "" : range_.from, options) {}
 
 // A key with changes in the history either exists or has a tombstone, so this merges both lists.
@@ -158,8 +159,9 @@ void UsageRead::start_key(const StateMachine& store,
   PrefixUsage& segment = totals_.segment_of(key);
   if (current != nullptr) {
     ++segment.keys;
-    segment.live_bytes += counted_bytes(
-        store, Quota::key_cost(key.size(), current->value.size(), current->metadata.lease));
+    const Cost cost = Quota::key_cost(key.size(), current->value.size(), current->metadata.lease);
+    segment.live_bytes += counted_bytes(store, cost);
+    segment.memory_bytes += counts_memory_ ? cost.memory : 0;
   }
   next_change_ = counts_history_ ? store.history().last_change_revision(key, current) : Revision{};
 }
@@ -174,8 +176,9 @@ bool UsageRead::add_history(const StateMachine& store, std::string_view key, Wor
       const KeyChange& change = history.changes()[index];
       const auto old_bytes =
           change.old_value ? std::optional(change.old_value->value.size()) : std::nullopt;
-      totals_.segment().history_bytes +=
-          counted_bytes(store, Quota::change_cost(key.size(), old_bytes, change.deleted));
+      const Cost cost = Quota::change_cost(key.size(), old_bytes, change.deleted);
+      totals_.segment().history_bytes += counted_bytes(store, cost);
+      totals_.segment().memory_bytes += counts_memory_ ? cost.memory : 0;
       if (!history.has_repeat_change(index)) {
         break;
       }
@@ -226,6 +229,7 @@ void UsageTotals::end_segment() {
   result_.total.keys += segment_.keys;
   result_.total.live_bytes += segment_.live_bytes;
   result_.total.history_bytes += segment_.history_bytes;
+  result_.total.memory_bytes += segment_.memory_bytes;
   PrefixUsage segment = std::exchange(segment_, {});
   if (result_.segments > options_.skipped.value_or(0) && !is_page_full()) {
     result_.largest.push_back(std::move(segment));
@@ -236,7 +240,7 @@ void UsageTotals::end_segment() {
 }
 
 void UsageTotals::keep_largest() {
-  std::ranges::stable_sort(result_.largest, std::greater(), &PrefixUsage::bytes);
+  std::ranges::stable_sort(result_.largest, std::greater(), &PrefixUsage::ranked_bytes);
   result_.largest.resize(std::min<std::size_t>(result_.largest.size(), options_.limit));
 }
 

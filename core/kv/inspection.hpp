@@ -53,6 +53,7 @@ class UsageTotals {
   struct Options {
     std::uint64_t limit = 1;     // The result has this many of the largest segments.
     bool counts_history = true;  // Applies to UsageRead.
+    bool counts_memory = false;  // Applies to UsageRead, which then ranks by memory.
     // A last segment ends after its first separator or before its first digit, so that keys such
     // as "session-7" add up. A key that is alone in its group keeps its name.
     bool groups_names = false;
@@ -115,6 +116,7 @@ class UsageRead {
   KeyRange range_;
   Revision revision_;
   bool counts_history_;
+  bool counts_memory_;
   std::optional<SharedBytes> started_key_;  // Only its changes remain to be counted.
   Revision next_change_;
   UsageTotals totals_;

@@ -325,9 +325,14 @@ struct PrefixUsage {
   std::uint64_t keys = 0;
   std::uint64_t live_bytes = 0;
   std::uint64_t history_bytes = 0;
+  // What the live data and the history take in memory, or 0 if the read did not count that.
+  std::uint64_t memory_bytes = 0;
   bool is_group = false;  // Several names begin with `prefix`; see UsageRead::Options.
 
   std::uint64_t bytes() const { return live_bytes + history_bytes; }
+
+  // Returns the size by which prefixes are ranked.
+  std::uint64_t ranked_bytes() const { return memory_bytes > 0 ? memory_bytes : bytes(); }
 };
 
 // The result of RangeMode::usage.

@@ -70,6 +70,9 @@ json::object prefix_usage_json(const kv::PrefixUsage& usage) {
   object["keys"] = usage.keys;
   object["live_bytes"] = usage.live_bytes;
   object["history_bytes"] = usage.history_bytes;
+  if (usage.memory_bytes > 0) {
+    object["memory_bytes"] = usage.memory_bytes;
+  }
   if (usage.is_group) {
     object["group"] = true;
   }

@@ -22,7 +22,7 @@ constexpr std::array cause_texts = {
     CauseText{CauseCode::data_lost, "data-lost", "lost data"},
     CauseText{CauseCode::cluster_id_mismatch, "cluster-id-mismatch", "a peer in another cluster"},
     CauseText{CauseCode::disk_full, "disk-full", "too little disk space"},
-    CauseText{CauseCode::quota_exceeded, "quota-exceeded", "too little storage quota"},
+    CauseText{CauseCode::quota_exceeded, "quota-exceeded", "too little quota"},
     CauseText{CauseCode::peer_certificate, "peer-certificate", "a peer certificate problem"},
     CauseText{CauseCode::wrong_address, "wrong-address", "a wrong address"},
     CauseText{CauseCode::restart_loop, "restart-loop", "restarted repeatedly"},

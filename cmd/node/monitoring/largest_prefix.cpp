@@ -35,6 +35,11 @@ void LargestPrefix::on_tick(Instant now, bool is_filling_fast) {
     read_.reset();
     result_.reset();
   }
+  if (counts_memory_ != quota.is_memory_scarcer()) {
+    counts_memory_ = quota.is_memory_scarcer();
+    read_.reset();
+    result_.reset();
+  }
   const bool has_risen = fullness > fullness_;
   fullness_ = fullness;
   const bool is_due = now >= next_search_ && !read_;
@@ -51,10 +56,11 @@ void LargestPrefix::on_tick(Instant now, bool is_filling_fast) {
 }
 
 void LargestPrefix::start_read(const std::string& prefix) {
-  read_.emplace(
-      kv::prefix_range(prefix),
-      replica_.store().revisions().current,
-      kv::UsageRead::Options{.counts_history = counts_history_, .groups_names = prefix.empty()});
+  read_.emplace(kv::prefix_range(prefix),
+                replica_.store().revisions().current,
+                kv::UsageRead::Options{.counts_history = counts_history_,
+                                       .counts_memory = counts_memory_,
+                                       .groups_names = prefix.empty()});
 }
 
 void LargestPrefix::run_slice() {
@@ -69,13 +75,13 @@ void LargestPrefix::run_slice() {
     read_.reset();
     const bool is_first = total_bytes_ == 0;
     if (is_first) {
-      total_bytes_ = usage.total.bytes();
+      total_bytes_ = usage.total.ranked_bytes();
     }
     if (!usage.largest.empty() && usage.largest.front().prefix != largest_.prefix &&
-        (is_first || 4 * usage.largest.front().bytes() >= total_bytes_)) {
+        (is_first || 4 * usage.largest.front().ranked_bytes() >= total_bytes_)) {
       largest_ = usage.largest.front();
       result_ = {largest_.prefix,
-                 std::min<std::uint64_t>(largest_.bytes() * 100 / total_bytes_, 100)};
+                 std::min<std::uint64_t>(largest_.ranked_bytes() * 100 / total_bytes_, 100)};
       if (largest_.prefix.ends_with('/') &&
           std::ranges::count(largest_.prefix, '/') < prefix_depth_max) {
         start_read(largest_.prefix);

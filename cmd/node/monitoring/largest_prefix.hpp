@@ -20,7 +20,7 @@ class LargestPrefix {
  public:
   struct Result {
     std::string prefix;
-    std::uint64_t percent = 0;  // Its share of the data.
+    std::uint64_t percent = 0;  // Its share of what counts toward the closer quota.
   };
 
   // `loop` and `replica` must outlive this object.
@@ -45,6 +45,7 @@ class LargestPrefix {
   Fullness fullness_ = Fullness::has_room;
   Instant next_search_;
   bool counts_history_ = false;
+  bool counts_memory_ = false;
   bool logs_result_ = false;
   std::optional<kv::UsageRead> read_;
   std::uint64_t total_bytes_ = 0;  // 0 during the first read of a search.

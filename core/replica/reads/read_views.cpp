@@ -69,8 +69,11 @@ void ReadViews::start_range(StepContext& ctx, PendingId pending_id, const HashKe
   if (range.mode == kv::RangeMode::changes || range.mode == kv::RangeMode::deletions) {
     view.read = kv::ChangesRead(range, {revision, revisions.compacted});
   } else if (range.mode == kv::RangeMode::usage) {
+    const bool counts_memory = state_.store().quota().status().is_memory_scarcer();
     view.read =
-        kv::UsageRead(range.range, revisions.current, {.limit = range.limit, .groups_names = true});
+        kv::UsageRead(range.range,
+                      revisions.current,
+                      {.limit = range.limit, .counts_memory = counts_memory, .groups_names = true});
   } else if (range.mode == kv::RangeMode::usage_by_name) {
     view.read = kv::UsageRead(
         range.range, revisions.current, {.limit = range.limit, .skipped = range.skipped});

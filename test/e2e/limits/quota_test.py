@@ -146,6 +146,23 @@ class Quota(unittest.TestCase):
                 self.assertEqual(node.request("GET", "/v1/kv/0-0").status, 200)
                 wait_until("the finding", lambda: b"The cluster's memory quota" in cluster.client("status").stdout)
 
+    def test_a_full_memory_quota_names_the_keys_whose_deletion_frees_memory(self):
+        if is_sanitized():
+            self.skipTest("sanitizers need more address space")
+        with Cluster(1) as cluster:
+            node = cluster.nodes[0]
+            command = ["prlimit", f"--data={256 * MIB}", *node.command()]
+            node.command = lambda *_: command
+            cluster.start()
+            for number in range(100):
+                wait_until("a large put", lambda n=number: put(node, f"large/{n}", 10 * VALUE).status == 200)
+            batches = ({f"small/{batch}-{key}": "x" * 500 for key in range(1000)} for batch in range(200))
+            self.assertIn(507, (node.request("POST", "/key", json.dumps(batch)).status for batch in batches))
+            wait_until("the finding", lambda: b'The largest prefix is "small/"' in cluster.client("status").stdout)
+            self.assertRegex(cluster.client("du").stdout, rb"^MEMORY .*\n.* small/\n\S+KiB .* large/\n")
+            cluster.client("del", "-prefix", "small/1").check_returncode()
+            wait_until("room for a new key", lambda: put(node, "new", b"v").status == 200)
+
 
 class AutomaticCompaction(unittest.TestCase):
     def test_history_is_compacted_by_time_or_by_revisions(self):

@@ -23,7 +23,7 @@ import { encodeBytes, fromText } from "./bytes.js";
  */
 /**
  * @typedef {{prefix: Bytes, keys: number, live_bytes: number, history_bytes: number,
- *   group?: boolean}} Usage
+ *   memory_bytes?: number, group?: boolean}} Usage
  */
 /**
  * @typedef {object} Write A change to one key, which applies only if the key is as it was read.

@@ -13,9 +13,12 @@ const COLORS = 5;
 /** Without a prefix in the URL, the view descends into a segment that has this share. */
 const DOMINANT_SHARE = 0.9;
 
-/** @param {Usage} usage */
+/**
+ * Returns what counts toward the closer quota. Members count the memory only if that is scarcer.
+ * @param {Usage} usage
+ */
 function bytesOf(usage) {
-  return usage.live_bytes + usage.history_bytes;
+  return usage.memory_bytes ?? usage.live_bytes + usage.history_bytes;
 }
 
 /** Returns the quota and its use according to the members' reports, or zeros. */
@@ -38,9 +41,10 @@ function quotaPicture(usage, { quota, used: reported }) {
   const parts = largest.map((segment, i) => [`m${i}`, bytesOf(segment)]);
   const percent = (/** @type {number} */ bytes, /** @type {number} */ of) =>
     (bytes < of / 1000 ? "<0.1%" : `${Number(((100 * bytes) / (of || 1)).toPrecision(2))}%`);
+  const name = usage.memory_bytes ? "memory quota" : "quota";
   return el("section", { class: "quota" },
     el("h2", {}, quota > 0 ? `${formatSize(used)} of ${formatSize(quota)} in use`
-      : `${formatSize(used)} in use`, quota > 0 && muted(` ${percent(used, quota)} of the quota`)),
+      : `${formatSize(used)} in use`, quota > 0 && muted(` ${percent(used, quota)} of the ${name}`)),
     quota > 0 && meter([["used", used]], Math.max(quota, used)),
     el("h2", { class: "part" }, "What fills it"), meter([...parts, ["other", other]], used),
     legend([...largest.map((segment, i) => /** @type {[string, Node]} */ ([`m${i}`,
@@ -70,16 +74,20 @@ export async function spaceView() {
   }
   const { segments, segment_count: count } = usage;
   const rows = segments.map((segment) => [segmentLink(segment, usage),
-    meter([["live-data", segment.live_bytes], ["history", segment.history_bytes]],
+    meter(segment.memory_bytes ? [["used", segment.memory_bytes]]
+      : [["live-data", segment.live_bytes], ["history", segment.history_bytes]],
       bytesOf(segments[0] ?? segment)),
     formatCount(segment.keys), formatSize(segment.live_bytes), formatSize(segment.history_bytes)]);
-  return [quotaPicture(usage, await readQuota()),
+  const store = await readQuota();
+  if (usage.memory_bytes) store.used = bytesOf(await readUsage("", 1));
+  return [quotaPicture(usage, store),
     el("div", { class: "actions" }, breadcrumbs(usage.prefix, "space"),
       keyLink("prefix", usage.prefix, "Browse these keys")),
     legend([["live-data", `${formatSize(usage.live_bytes)} live, which only deletion frees`],
       ["history", `${formatSize(usage.history_bytes)} history, ${
         session.moment ? "from the preceding base on" : "which compaction frees"}`]]),
-    table(["Prefix", "Size", "#Keys", "#Live", "#History"], rows, "No key has this prefix."),
+    table(["Prefix", usage.memory_bytes ? "Memory" : "Size", "#Keys", "#Live", "#History"],
+      rows, "No key has this prefix."),
     count > rows.length && el("p", { class: "muted none" },
       `These are the ${rows.length} largest of ${formatCount(count)}.`)];
 }

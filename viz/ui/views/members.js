@@ -9,7 +9,8 @@ import { clamp, formatCount, formatDuration, formatSize } from "../core/time.js"
 /**
  * @typedef {{id: string, role: string, current: boolean, quota_bytes: number, at: number[],
  *   problem: string, address: string, version: string, uptime_us: number|null,
- *   certificate_left_us: number|null} & Record<Series, (number|null)[]>} Member
+ *   certificate_left_us: number|null, memory_scarcer: boolean}
+ *   & Record<Series, (number|null)[]>} Member
  */
 /**
  * @typedef {object} Column
@@ -37,8 +38,8 @@ const COLUMNS = [
   { series: "requests", title: "Requests/s", format: formatCount, floor: 10 },
   { series: "request_p99_us", title: "Request p99", format: formatDuration, floor: 50e3 },
   { series: "db_bytes", title: "Size / quota", floor: 2 ** 20, cause: "quota-exceeded",
-    format: (bytes, { quota_bytes: quota }) =>
-      formatSize(bytes) + (quota > 0 ? ` / ${formatSize(quota)}` : "") },
+    format: (bytes, { quota_bytes: quota, memory_scarcer: isMemoryQuota }) =>
+      formatSize(bytes) + (quota > 0 && !isMemoryQuota ? ` / ${formatSize(quota)}` : "") },
 ];
 
 /**

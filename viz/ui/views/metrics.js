@@ -118,7 +118,8 @@ export class MetricsView extends HTMLElement {
     const marks = this.#drawIncidents(from, to);
     const at = clamp(cursor ?? to, from, to);
     if (cursor !== null) marks.push({ from: at, to: at, color: "text", label: "" });
-    const quota = Number(samples.at(-1)?.values["quota_bytes"]);
+    const latest = samples.at(-1)?.values ?? {};
+    const quota = latest["memory_scarcer"] ? 0 : Number(latest["quota_bytes"]);
     for (const { field, chart } of this.charts) {
       const lines = seriesOf(samples, members, field, from, to);
       chart.element.hidden = lines.every((line) => line.every((value) => value === null));
