@@ -91,7 +91,7 @@ std::size_t latest_keys_bytes(Archive& archive) {
 // Adds what to do to the errors that a new user meets first. The texts that it looks for are those
 // of etcd's API and of the operating system.
 std::string with_advice(const std::runtime_error& error, bool may_need_tls) {
-  const std::string message = error.what();
+  std::string message = error.what();
   const auto has = [&](std::string_view text) { return message.find(text) != std::string::npos; };
   if (has("permission denied") || has("user name is empty")) {
     return message + "; give the credentials of root with -user, or -cert and -key";

@@ -296,6 +296,10 @@ void Formation::apply(Instant now, const View& view, const Decision& decision) {
   }
   is_in_place_ = is_in_place_ || action == Action::prepare || action == Action::create ||
                  action == Action::run;
+  record_establishment(view, action);
+}
+
+void Formation::record_establishment(const View& view, Action action) {
   // A node that is alone commits its configuration, and serves, as soon as it runs. A conversion
   // begins with a committed one.
   const bool is_committed =

@@ -253,6 +253,7 @@ class Formation {
   Decision confirm(Instant now, Decision decision);
   void check_invariants(const View& view, const Decision& decision) const;
   void apply(Instant now, const View& view, const Decision& decision);
+  void record_establishment(const View& view, Action action);
   void forget_store(const View& view, const Report& evidence);
 
   void finish_force(const View& view);

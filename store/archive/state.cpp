@@ -83,6 +83,7 @@ std::vector<std::pair<LeaseId, Duration>> collect_leases(const etcd::SnapshotFil
     }
   }
   std::vector<std::pair<LeaseId, Duration>> leases;
+  leases.reserve(ttls.size());
   for (const auto& [id, ttl_s] : ttls) {
     leases.emplace_back(LeaseId{id},
                         std::chrono::seconds(std::clamp<std::int64_t>(ttl_s, 0, ttl_s_max)));

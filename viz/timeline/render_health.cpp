@@ -74,10 +74,10 @@ class HealthRenderer {
         down_.push_back(name);
       } else if (states[i].paused) {
         paused_.push_back(name);
-      } else if (!cluster.members()[i].partition_faults.empty() && states[i].partitioned) {
-        partitioned_.push_back(name);  // Only an injected partition is known to be one.
       } else if (states[i].partitioned) {
-        unreachable_.push_back(name);
+        // Only an injected partition is known to be one.
+        auto& group = cluster.members()[i].partition_faults.empty() ? unreachable_ : partitioned_;
+        group.push_back(name);
       }
       if (states[i].role == MemberState::Role::candidate && !states[i].partitioned) {
         candidates_.push_back(name);

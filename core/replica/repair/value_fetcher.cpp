@@ -151,11 +151,13 @@ void ValueFetcher::search(StepContext& ctx) {
     read_error_.clear();
     next_search_ = Instant::max();
     reply_timeout_ = options_.election_timeout;
-  } else if (!missing_.empty() && missing_.size() == damaged.size()) {
-    report(ctx, damaged);
-  } else if (!damaged.empty() && !integrity_.has(integrity::Fault::values) &&
-             integrity_.status().incident.is_open()) {
-    report(ctx, damaged);  // An incident from before a restart would otherwise count as repaired.
+  } else if (!damaged.empty()) {
+    // An incident from before a restart would otherwise count as repaired.
+    const bool continues_incident =
+        !integrity_.has(integrity::Fault::values) && integrity_.status().incident.is_open();
+    if (missing_.size() == damaged.size() || continues_incident) {
+      report(ctx, damaged);
+    }
   }
   enqueue(std::move(damaged), ctx.now.mono);
 }
