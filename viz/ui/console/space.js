@@ -44,7 +44,8 @@ function quotaPicture(usage, { quota, used: reported }) {
   const name = usage.memory_bytes ? "memory quota" : "quota";
   return el("section", { class: "quota" },
     el("h2", {}, quota > 0 ? `${formatSize(used)} of ${formatSize(quota)} in use`
-      : `${formatSize(used)} in use`, quota > 0 && muted(` ${percent(used, quota)} of the ${name}`)),
+      : `${formatSize(used)} in use`,
+    quota > 0 && muted(` ${percent(used, quota)} of the ${name}`)),
     quota > 0 && meter([["used", used]], Math.max(quota, used)),
     el("h2", { class: "part" }, "What fills it"), meter([...parts, ["other", other]], used),
     legend([...largest.map((segment, i) => /** @type {[string, Node]} */ ([`m${i}`,
