@@ -141,8 +141,8 @@ int run_with_options(const Options& options, const cli::Invocation& invocation) 
     return *failure;
   }
   if (is_login_pending) {
-    streams.err << "graftd client: the login failed, because it needs a reachable leader; "
-                   "continuing without it\n";
+    streams.err << "graftd client: the login failed, because no leader was reached; continuing "
+                   "without it\n";
   }
   if (options.repeat_interval) {
     run_repeatedly(subcommand, context, is_login_pending);

@@ -255,6 +255,7 @@ boost::json::object Monitor::members_json(std::optional<std::int64_t> now_us) co
                                {"scrubbed_age_us", or_null(report.scrubbed_age_us)},
                                {"certificate_left_us", or_null(report.certificate_left_us())},
                                {"memory_scarcer", report.is_memory_scarcer},
+                               {"counted_bytes", report.live_bytes + report.history_bytes},
                                {"quota_bytes", report.quota_bytes}};
     const std::deque<Sample> samples =
         samples_.contains(id) ? samples_.at(id) : std::deque<Sample>();

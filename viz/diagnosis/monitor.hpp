@@ -45,7 +45,7 @@ class Monitor {
   //
   // {"at":µs,"members":[{"id":"node0","role":"leader","current":true,"quota_bytes":0,"at":[µs],
   //  "problem":"","address":"","version":"","uptime_us":0|null,"certificate_left_us":0|null,
-  //  "memory_scarcer":false,"fsync_p99_us":[],"rtt_us":[],"lag":[],"requests":[],
+  //  "memory_scarcer":false,"counted_bytes":0,"fsync_p99_us":[],"rtt_us":[],"lag":[],"requests":[],
   //  "request_p99_us":[],"db_bytes":[]}]}
   boost::json::object members_json(std::optional<std::int64_t> now_us) const;
 

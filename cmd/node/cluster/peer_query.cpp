@@ -8,6 +8,7 @@
 #include "net/peers/handshake.hpp"
 #include "net/peers/query.hpp"
 
+#include <boost/algorithm/string/predicate.hpp>
 #include <boost/json.hpp>
 #include <fmt/core.h>
 
@@ -78,6 +79,11 @@ bool is_valid(const formation::Report& report) {
          (report.configuration.members.empty() || peers::is_valid_id(report.cluster.text));
 }
 
+// Returns true if two DNS names are equal, or if a search domain could make them so.
+bool may_be_same_host(const std::string& a, const std::string& b) {
+  return boost::istarts_with(a + '.', b + '.') || boost::istarts_with(b + '.', a + '.');
+}
+
 // Returns true if `report` is from a cluster that -peers does not describe. An IP address can pass
 // to another deployment while DNS still returns it, and that deployment's members may have the same
 // IDs. Only their host names differ, which proves nothing if -peers has aliases or IP addresses.
@@ -85,7 +91,8 @@ bool is_other_deployment(const Options& options,
                          const ClusterId& own_cluster,
                          const formation::Report& report) {
   const auto is_listed = [&](const std::string& host) {
-    return std::ranges::count(options.peers, host, &HostPort::host) > 0;
+    return std::ranges::any_of(
+        options.peers, [&](const HostPort& peer) { return may_be_same_host(peer.host, host); });
   };
   const std::string& own_host = options.raft_advertised.host;
   if (!is_listed(own_host) || cli::is_ip_address(own_host)) {

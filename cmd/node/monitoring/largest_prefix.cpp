@@ -35,11 +35,6 @@ void LargestPrefix::on_tick(Instant now, bool is_filling_fast) {
     read_.reset();
     result_.reset();
   }
-  if (counts_memory_ != quota.is_memory_scarcer()) {
-    counts_memory_ = quota.is_memory_scarcer();
-    read_.reset();
-    result_.reset();
-  }
   const bool has_risen = fullness > fullness_;
   fullness_ = fullness;
   const bool is_due = now >= next_search_ && !read_;
@@ -47,6 +42,7 @@ void LargestPrefix::on_tick(Instant now, bool is_filling_fast) {
                                          : (has_risen || is_filling_fast) && is_due) {
     next_search_ = now + prefix_search_interval;
     counts_history_ = quota.is_strict || fullness == Fullness::would_compact;
+    counts_memory_ = quota.is_memory_scarcer();
     logs_result_ = has_risen;
     total_bytes_ = 0;
     largest_ = {};

@@ -799,7 +799,8 @@ Findings check_members(const Options& options) {
     try {
       find_self_in_peers(options);
     } catch (const StartupError& error) {
-      findings.push_back({Severity::error, error.what()});
+      const bool is_member = has_store_files(options.member_directory());
+      findings.push_back({is_member ? Severity::warning : Severity::error, error.what()});
     }
   }
   bool any_reachable = false;

@@ -232,7 +232,7 @@ class StaticBootstrap(unittest.TestCase):
         with Cluster(2, flags=["-insecure"]) as cluster:
             stranger, added = cluster.nodes
             hosts = pathlib.Path(cluster.directory, "hosts")
-            hosts.write_text("127.0.0.1 node0.production node0.staging node1.staging\n")
+            hosts.write_text("127.0.0.1 node0.production node0.production.example node0.staging node1.staging\n")
             for node, host in ((stranger, "node0.production"), (added, "node1.staging")):
                 node.raft_host = host
                 node.wrapper = ["unshare", "--mount", "sh", "-c", 'mount --bind "$0" /etc/hosts && exec "$@"', hosts]
@@ -242,7 +242,7 @@ class StaticBootstrap(unittest.TestCase):
             wait_until("the explanation", lambda: "leads to a cluster with no member in -peers" in added.stderr())
             self.assertNotIn(b"node1", stranger.client("members").stdout)
             added.terminate()
-            added.start("-peers", f"node0.production:{stranger.http_port},{own_entry}")
+            added.start("-peers", f"Node0.production.example:{stranger.http_port},{own_entry}")
             cluster.wait_voters(2)
 
     def test_a_member_starts_although_the_list_has_lost_it(self):
@@ -252,6 +252,8 @@ class StaticBootstrap(unittest.TestCase):
                 node.start("-peers", http_addresses(cluster.nodes))
             cluster.wait_voters(2)
             second.terminate()
+            checked = run_graftd("node", "check", *second.command("-peers", http_addresses([first]))[2:])
+            self.assertRegex(checked.stdout, rb"warning.* -peers must list this node")
             second.start("-peers", http_addresses([first]))
             cluster.client("put", "key", "value").check_returncode()
 

@@ -26,7 +26,8 @@ async function readQuota() {
   const { members } = await (await fetch("api/members", { cache: "no-store" })).json();
   const member = members.find((/** @type {any} */ { current, db_bytes: sizes }) =>
     current && sizes.at(-1) !== null);
-  return { quota: member?.quota_bytes ?? 0, used: member?.db_bytes.at(-1) ?? 0 };
+  const used = member?.memory_scarcer ? member.counted_bytes : member?.db_bytes.at(-1);
+  return { quota: member?.quota_bytes ?? 0, used: used ?? 0 };
 }
 
 /**
@@ -79,9 +80,7 @@ export async function spaceView() {
       : [["live-data", segment.live_bytes], ["history", segment.history_bytes]],
       bytesOf(segments[0] ?? segment)),
     formatCount(segment.keys), formatSize(segment.live_bytes), formatSize(segment.history_bytes)]);
-  const store = await readQuota();
-  if (usage.memory_bytes) store.used = bytesOf(await readUsage("", 1));
-  return [quotaPicture(usage, store),
+  return [quotaPicture(usage, await readQuota()),
     el("div", { class: "actions" }, breadcrumbs(usage.prefix, "space"),
       keyLink("prefix", usage.prefix, "Browse these keys")),
     legend([["live-data", `${formatSize(usage.live_bytes)} live, which only deletion frees`],
