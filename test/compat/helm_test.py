@@ -80,7 +80,8 @@ def admitted(name, port_name, values=OPTIONAL_PARTS):
         return {key for key, pod in pods.items()
                 if selector["matchLabels"].items() <= pod["metadata"]["labels"].items()}
 
-    specs = {(item["kind"], item["metadata"]["name"]): item["spec"] for item in yaml.safe_load_all(render(values))}
+    specs = {(item["kind"], item["metadata"]["name"]): item["spec"]
+             for item in yaml.safe_load_all(render(values)) if "spec" in item}
     pods = {key: spec["template"] for (_, key), spec in specs.items() if "template" in spec}
     ports = {port["name"]: port["containerPort"] for port in pods[name]["spec"]["containers"][0]["ports"]}
     policy = specs["NetworkPolicy", name]
