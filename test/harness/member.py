@@ -7,7 +7,7 @@ import shutil
 import subprocess
 
 from harness import gateway
-from harness.disks import fingerprint, preloading, slow_disk
+from harness.disks import fingerprint, preloading
 from harness.gateway import ALL_KEYS, Client
 from harness.http_client import request
 from harness.ports import Ports
@@ -56,13 +56,6 @@ class Member(Server):
         """Starts ETCD or GRAFTD and returns self without waiting."""
         self.program = [real_etcd()] if program == ETCD else [*self.wrapper, graftd(), "etcd"]
         return self.start(*extra)
-
-    def delay_fsync(self, milliseconds, thread=""):
-        """Sets the time that each fsync takes, or each of one `thread`. Call it for the first time before start()."""
-        path = self.directory + ".delay"
-        self.environment.update(slow_disk(self.cluster.directory, path))
-        with open(path, "w", encoding="ascii") as file:
-            file.write(f"{milliseconds} {thread}")
 
     def fail_reads(self, text=b""):
         """Makes the reads of `text` from any file fail, or none. Call it for the first time before start()."""

@@ -10,6 +10,7 @@ import sys
 import tempfile
 import unittest
 
+from harness.disks import slow_disk
 from harness.http_client import request
 from harness.ports import Ports
 from harness.process import Process
@@ -45,6 +46,13 @@ class Server(Process):
     def data_file(self, name):
         """Returns the path of one of the server's files, such as "raft.db"."""
         return os.path.join(self.directory, "member", name)
+
+    def delay_fsync(self, milliseconds, thread=""):
+        """Sets the time that each fsync takes, or each of one `thread`. Call it for the first time before start()."""
+        path = self.directory + ".delay"
+        self.environment.update(slow_disk(self.cluster.directory, path))
+        with open(path, "w", encoding="ascii") as file:
+            file.write(f"{milliseconds} {thread}")
 
     def request(self, method, path, body=None, timeout=8.0, headers=None):
         return request(self.http_port, method, path, body, timeout, headers, self.cluster.tls())

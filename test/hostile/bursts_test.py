@@ -1,6 +1,6 @@
 """A client that reads its responses is not evicted because others ask at the same time.
 
-In each burst, the clients together need several times the member's memory for clients.
+In each burst, the clients together need more than the member's memory for clients.
 """
 
 import contextlib
@@ -62,11 +62,15 @@ GRPC_BURSTS = {
     "streamed list": calls(RANGE + "Stream", THREE),
     "lists of small values": calls(RANGE, prefix_range(b"s/"), 3),
     "long transaction": calls(TXN, field(2, field(1, THREE)) + field(2, field(1, field(1, bytes(50_000))))),
-    "put": calls(PUT, field(1, b"w") + field(2, VALUE)),
-    "several puts": calls(PUT, field(1, b"w") + field(2, bytes(300_000)), 3),
-    "puts within the first window": calls(PUT, field(1, b"w") + field(2, bytes(60_000)), 3),
-    "put with the previous value": calls(PUT, field(1, b"v/099") + field(2, VALUE) + field(4, 1)),
     "watch": replay,
+}
+# A request that waits still holds its first window of input, which the client sends unasked. These must fit into the
+# last eighth of the memory, or the largest consumer is evicted. Each entry has the number of clients and their calls.
+UPLOAD_BURSTS = {
+    "put": (50, calls(PUT, field(1, b"w") + field(2, VALUE))),
+    "several puts": (30, calls(PUT, field(1, b"w") + field(2, VALUE), 3)),
+    "puts within the first window": (55, calls(PUT, field(1, b"w") + field(2, bytes(60_000)), 3)),
+    "put with the previous value": (50, calls(PUT, field(1, b"v/099") + field(2, VALUE) + field(4, 1))),
 }
 HTTP_BURSTS = {
     "get": ("GET", "/v1/kv/v/000?timeout=1m", None),
@@ -78,6 +82,7 @@ HTTP_BURSTS = {
 @pytest.fixture(scope="module")
 def node():
     with Cluster(1, ["-client-memory", "64MiB", "-http-threads", "2"]) as cluster:
+        cluster.nodes[0].delay_fsync(0)
         leader = cluster.start().wait_leader()
         with GrpcConnection(leader.http_port) as connection:
             for number in range(CLIENTS):
@@ -92,6 +97,23 @@ def test_every_grpc_client_is_served(node, name):
     with contextlib.ExitStack() as stack, futures.ThreadPoolExecutor(CLIENTS) as pool:
         connections = [stack.enter_context(SlowConnection(node.http_port)) for _ in range(CLIENTS)]
         list(pool.map(GRPC_BURSTS[name], connections, range(CLIENTS)))
+
+
+@pytest.mark.parametrize("interval_s", [0, 0.02], ids=["at once", "one after another"])
+@pytest.mark.parametrize("name", UPLOAD_BURSTS)
+def test_every_upload_is_served_although_the_disk_stalls(node, name, interval_s):
+    clients, upload = UPLOAD_BURSTS[name]
+    with contextlib.ExitStack() as stack, futures.ThreadPoolExecutor(clients) as pool:
+        connections = [stack.enter_context(SlowConnection(node.http_port)) for _ in range(clients)]
+        node.delay_fsync(3000)
+        uploads = []
+        for connection in connections:
+            uploads.append(pool.submit(upload, connection, 0))
+            time.sleep(interval_s)
+        time.sleep(DELAY_S)
+        node.delay_fsync(0)
+        for each in uploads:
+            each.result()
 
 
 @pytest.mark.parametrize("name", HTTP_BURSTS)
