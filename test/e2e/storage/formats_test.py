@@ -1,8 +1,9 @@
 """Tests that this version reads the data directory, backup and archive of every frozen format, and refuses others.
 
-Each directory in test/fixtures/formats was recorded once and must never change. To record a new format:
+Each directory in test/fixtures/formats was recorded once and must never change. Its name has the format number and
+the release. To record one:
 
-  PYTHONPATH=test python3 -m e2e.storage.formats_test test/fixtures/formats/3
+  PYTHONPATH=test python3 -m e2e.storage.formats_test test/fixtures/formats/3-0.2.0
 """
 
 import glob
