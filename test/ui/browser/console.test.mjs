@@ -1,7 +1,7 @@
 // Tests attaching to a real cluster, and the views Keys, Clients, Space and Leases on it and on an archive.
 
 import assert from "node:assert/strict";
-import { execFile } from "node:child_process";
+import { execFile, spawn } from "node:child_process";
 import { readdir, readFile, rename, writeFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import { dirname, join } from "node:path";
@@ -155,6 +155,22 @@ test("an operator attaches after a failover, restores a deleted key and finds a 
   await page.click('#tabs [data-view="leases"]');
   await see(page, /jobs\/backup\s+holder[^]*jobs\/backup\s+waiter 1/);
   await checkViews(page);
+});
+
+test("the space view shows what fills the memory if that quota is the closer one", { skip }, async (t) => {
+  const cluster = await EtcdCluster.start(t, 1);
+  for (let i = 0; i < 5; i += 1) await cluster.put(`large/${i}`, "x".repeat(1e6));
+  const small = Array.from({ length: 1000 }, (_, i) => [`small/${i}`, "x".repeat(500)]);
+  assert.equal((await cluster.send("POST", "/key", JSON.stringify(Object.fromEntries(small)))).status, 200);
+  const [{ process: old, url }] = cluster.members;
+  await new Promise((resolve) => old.once("exit", resolve).kill());
+  cluster.children.push(spawn("prlimit", [`--data=${256 << 20}`, ...old.spawnargs], { cwd: cluster.cwd, stdio: "ignore" }));
+  await until("apply the limit",
+    () => cluster.send("GET", "/v1/usage").then(({ text }) => text.includes("memory_bytes"), () => false), 60_000);
+  const page = await openPage(t, (await cluster.attach(["-nodes", url])).url);
+  await see(page, /cp1/, "vizor-members");
+  await go(page, "view=space&prefix=");
+  await see(page, /KiB of \S+\sMiB in use.* of the memory quota[^]*small\/ 100%[^]*large\//);
 });
 
 test("the views that lack events say how to turn them on, and that works", { skip }, async (t) => {
