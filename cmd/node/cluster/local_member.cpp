@@ -99,6 +99,10 @@ void LocalMember::survey() {
   if (survey_task_.running()) {
     return;
   }
+  if (is_record_unsaved_) {
+    is_record_unsaved_ = false;
+    return save_in_background(formation_.machine().record());
+  }
   formation::Survey survey = formation_.machine().begin_survey(net::instant_now(), view());
   if (survey.endpoints.empty()) {
     return decide({});
@@ -146,9 +150,13 @@ void LocalMember::save_in_background(const formation::Record& record) {
           return std::current_exception();
         }
       },
-      [](const std::exception_ptr& error) {
-        if (error) {
-          std::rethrow_exception(error);
+      [this](const std::exception_ptr& error) {
+        try {
+          if (error) {
+            std::rethrow_exception(error);
+          }
+        } catch (const store::NoSpaceError&) {
+          is_record_unsaved_ = true;  // The member outlasts a full disk or a deleted directory.
         }
       });
 }

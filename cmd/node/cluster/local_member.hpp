@@ -69,7 +69,10 @@ class LocalMember {
   const Configuration& known_members() const { return known_members_; }
 
   // Starts to write the formation record again.
-  void repair_record() { save_in_background(formation_.machine().record()); }
+  void repair_record() {
+    is_record_unsaved_ = true;
+    survey();
+  }
 
  private:
   formation::View view() const;
@@ -90,6 +93,7 @@ class LocalMember {
   Configuration known_members_;
   Index announced_at_;  // The index of the configuration at the latest announcement.
   bool has_removed_damaged_log_ = false;
+  bool is_record_unsaved_ = false;  // survey() writes the formation record first.
   BackgroundTask survey_task_;
 };
 
