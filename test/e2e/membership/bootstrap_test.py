@@ -230,19 +230,19 @@ class StaticBootstrap(unittest.TestCase):
     @in_own_network
     def test_an_outdated_dns_answer_leads_no_node_into_another_deployment(self):
         with Cluster(2, flags=["-insecure"]) as cluster:
-            stranger, added = cluster.nodes
+            existing, added = cluster.nodes
             hosts = pathlib.Path(cluster.directory, "hosts")
             hosts.write_text("127.0.0.1 node0.production node0.production.example node0.staging node1.staging\n")
-            for node, host in ((stranger, "node0.production"), (added, "node1.staging")):
+            for node, host in ((existing, "node0.production"), (added, "node1.staging")):
                 node.raft_host = host
                 node.wrapper = ["unshare", "--mount", "sh", "-c", 'mount --bind "$0" /etc/hosts && exec "$@"', hosts]
-            wait_until("a leader", stranger.start().is_leader)
+            wait_until("a leader", existing.start().is_leader)
             own_entry = f"node1.staging:{added.http_port}"
-            added.start("-peers", f"node0.staging:{stranger.http_port},{own_entry}")
+            added.start("-peers", f"node0.staging:{existing.http_port},{own_entry}")
             wait_until("the explanation", lambda: "leads to a cluster with no member in -peers" in added.stderr())
-            self.assertNotIn(b"node1", stranger.client("members").stdout)
+            self.assertNotIn(b"node1", existing.client("members").stdout)
             added.terminate()
-            added.start("-peers", f"Node0.production.example:{stranger.http_port},{own_entry}")
+            added.start("-peers", f"Node0.production.example:{existing.http_port},{own_entry}")
             cluster.wait_voters(2)
 
     def test_a_member_starts_although_the_list_has_lost_it(self):
