@@ -17,7 +17,7 @@ namespace {
 
 using MemberResult = sources::ClusterAccess::Result;
 
-constexpr Duration quorum_probe_timeout = std::chrono::milliseconds(1500);
+constexpr Duration member_probe_timeout = std::chrono::milliseconds(1500);
 constexpr Duration store_response_timeout = std::chrono::seconds(32);
 
 struct StoreRoute {
@@ -64,6 +64,16 @@ http::Response to_viewer(MemberResult result) {
   return response;
 }
 
+// A member that has just lost its quorum lets this probe time out, so a failure does not show that
+// the member is down.
+bool reaches_quorum(sources::ClusterAccess& cluster,
+                    const HostPort& address,
+                    const sources::Caller& caller) {
+  const MemberResult probe =
+      cluster.probe(address, "/readyz/linearizable_read", caller, member_probe_timeout);
+  return probe && probe->status < 500;
+}
+
 }  // namespace
 
 std::variant<StoreRequest, http::Response> parse_store_request(std::string_view body) {
@@ -96,7 +106,7 @@ std::variant<StoreRequest, http::Response> parse_store_request(std::string_view 
   return parsed;
 }
 
-// The probe needs no credentials, and shows within a second whether a member can serve a request
+// The probes need no credentials, and show within a second whether a member can serve a request
 // that may itself take much longer.
 http::Response StoreProxy::forward(StoreRequest request, bool uses_own_credentials) {
   if (request.request.path == "/vizor/describe") {
@@ -134,8 +144,8 @@ http::Response StoreProxy::forward(StoreRequest request, bool uses_own_credentia
   for (std::size_t i = 0, first = chosen; i < addresses.size() && !has_quorum; ++i) {
     const std::size_t index = (first + i) % addresses.size();
     const MemberResult probe =
-        cluster_.probe(addresses[index], "/readyz/linearizable_read", caller, quorum_probe_timeout);
-    has_quorum = probe && probe->status < 500;
+        cluster_.probe(addresses[index], "/livez", caller, member_probe_timeout);
+    has_quorum = probe && reaches_quorum(cluster_, addresses[index], caller);
     if (probe || (probe.error().is_permanent && !has_response)) {
       chosen = index;
     }
@@ -167,7 +177,7 @@ http::Response StoreProxy::forward_to_all(const std::vector<HostPort>& addresses
   calls.reserve(addresses.size());
   for (const HostPort& address : addresses) {
     calls.push_back(std::async(std::launch::async, [&] {
-      return to_viewer(cluster_.call(address, request, caller, quorum_probe_timeout));
+      return to_viewer(cluster_.call(address, request, caller, member_probe_timeout));
     }));
   }
   std::map<std::string, std::string> bodies;

@@ -80,6 +80,19 @@ class Attach(unittest.TestCase):
                 self.assertEqual(response.status, 502)
                 wait_until("the reason", lambda: vizor.get_json("/api/members")["pull_error"])
 
+    def test_a_read_goes_to_the_last_member_before_it_has_noticed_that_the_quorum_is_lost(self):
+        with Cluster(2, flags=["-election-timeout", "5s"]) as cluster:
+            leader = cluster.start().wait_leader()
+            leader.put("color", "blue")
+            follower = next(node for node in cluster.nodes if node is not leader)
+            nodes = f"127.0.0.1:{follower.http_port},127.0.0.1:{leader.http_port}"
+            with Vizor(cluster.directory, "serve", "-nodes", nodes) as vizor:
+                follower.kill()
+                response = request(vizor.port, "POST", "/api/store", '{"method":"GET","target":"/v1/kv?prefix="}',
+                                   headers={"Content-Type": "application/json"})
+                self.assertIn(b'"blue"', response.body)
+                self.assertEqual(response.headers["X-Graftd-Stale"], "true")
+
     def test_vizor_asks_a_quiet_member_about_once_per_report_and_is_not_listed_as_load(self):
         with Cluster(1, flags=["-access-log"]) as cluster:
             node = cluster.start().wait_leader()
