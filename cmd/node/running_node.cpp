@@ -688,8 +688,9 @@ std::vector<Scrubber::Step> RunningNode::scrub_steps() {
         asio::post(loop_, [this, result] { on_log_damage(result); });
       } else if (result.is_complete && is_record_damaged(directory_)) {
         asio::post(loop_, [this] {
-          member_.repair_record();
-          on_log_damage({true, directory_.path_of(record_file) + " is damaged", true});
+          member_.repair_record([this] {
+            on_log_damage({true, directory_.path_of(record_file) + " is damaged", true});
+          });
         });
       }
       done(result.is_complete);

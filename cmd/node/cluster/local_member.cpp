@@ -95,6 +95,12 @@ void LocalMember::on_link_rejected() {
   survey();
 }
 
+void LocalMember::repair_record(std::function<void()> on_repaired) {
+  is_record_unsaved_ = true;
+  on_record_repaired_ = std::move(on_repaired);
+  survey();
+}
+
 void LocalMember::survey() {
   if (survey_task_.running()) {
     return;
@@ -157,6 +163,9 @@ void LocalMember::save_in_background(const formation::Record& record) {
           }
         } catch (const store::NoSpaceError&) {
           is_record_unsaved_ = true;  // The member outlasts a full disk or a deleted directory.
+        }
+        if (!is_record_unsaved_ && on_record_repaired_) {
+          std::exchange(on_record_repaired_, {})();
         }
       });
 }

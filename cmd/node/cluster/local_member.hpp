@@ -9,6 +9,7 @@
 #include "core/replica/replica.hpp"
 #include "net/peers/network_thread.hpp"
 
+#include <functional>
 #include <set>
 #include <string>
 #include <vector>
@@ -68,11 +69,9 @@ class LocalMember {
   // Returns the members that the node keeps peer connections to.
   const Configuration& known_members() const { return known_members_; }
 
-  // Starts to write the formation record again.
-  void repair_record() {
-    is_record_unsaved_ = true;
-    survey();
-  }
+  // Starts to write the formation record again, and retries while the disk is full. Calls
+  // `on_repaired` once the record is durable, unless a later call has replaced that function.
+  void repair_record(std::function<void()> on_repaired = {});
 
  private:
   formation::View view() const;
@@ -94,6 +93,7 @@ class LocalMember {
   Index announced_at_;  // The index of the configuration at the latest announcement.
   bool has_removed_damaged_log_ = false;
   bool is_record_unsaved_ = false;  // survey() writes the formation record first.
+  std::function<void()> on_record_repaired_;
   BackgroundTask survey_task_;
 };
 

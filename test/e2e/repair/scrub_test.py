@@ -9,8 +9,9 @@ import tempfile
 import time
 
 from e2e.repair.damage_test import LARGE, SMALL, DamageTest, files, report, wait_saved
-from harness import GRAFTD, wait_until
+from harness import GRAFTD, SmallDisk, wait_until
 from harness.disks import preloading
+from harness.sabotage import flip_bit
 
 SMALL_FILES = ("identity", "incarnations", "formation", "members")
 BLOCK_BYTES = 4096
@@ -64,6 +65,18 @@ class Device(DamageTest):
         for repairs, name in enumerate(SMALL_FILES, 1):
             os.chmod(member.data_file(name), 0o1600)
             self.assert_repaired_on_disk(member, repairs)
+
+    def test_a_small_file_on_a_full_disk_counts_as_repaired_only_once_it_is_written(self):
+        disks = []
+        member, = self.form(1, prepare=lambda member: disks.append(
+            self.enterContext(SmallDisk(member.directory, 500 << 20))))
+        for repairs, name in enumerate(SMALL_FILES):
+            disks[0].fill()
+            flip_bit(member.data_file(name), 1)
+            time.sleep(2)  # This is ten periods of the scrub.
+            self.assertEqual(report(member).get("repairs", 0), repairs, name)
+            disks[0].free()
+            self.assert_repaired_on_disk(member, repairs + 1)
 
 
 class Period(DamageTest):
