@@ -95,6 +95,7 @@ void LargestPrefix::run_slice() {
     logging::log_warning("largest prefix of the nearly full store",
                          {{"prefix", largest_.prefix},
                           {"percent", result_->percent},
+                          {"of", largest_.memory_bytes > 0 ? "memory" : "storage"},
                           {"keys", largest_.keys},
                           {"live_bytes", largest_.live_bytes},
                           {"history_bytes", largest_.history_bytes}});

@@ -288,6 +288,7 @@ class Usage(unittest.TestCase):
         self.assertRegex(finding["explanation"], r'mostly by history. The largest prefix is "/service/pg/leader"')
         self.assertRegex(finding["advice"], r"^Compact.*alarm disarm")
         self.assertRegex(log, r"NOSPACE alarm raised.*most of it is history(.|\n)*largest prefix.*/service/pg/leader")
+        self.assertRegex(log, r'largest prefix.*"of":"storage"')
         finding, log = fill(lambda number: f"/registry/events/{number}")
         self.assertRegex(finding["explanation"], r'mostly by live data. The largest prefix is "/registry/events/"')
         self.assertRegex(finding["advice"], r"^Delete keys.*--quota-backend-bytes")
