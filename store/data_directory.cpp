@@ -429,6 +429,9 @@ void DataDirectory::replace(const std::string& name, std::string_view bytes) {
 void DataDirectory::rename(const std::string& from, const std::string& to) {
   const int directory_fd = directory_.get();
   if (renameat(directory_fd, from.c_str(), directory_fd, to.c_str()) != 0) {
+    if (errno == ENOENT) {
+      throw NoSpaceError(fmt::format("cannot rename {}: it was deleted", path_of(from)));
+    }
     throw_io_error(path_of(to), errno);
   }
   sync_directory();

@@ -216,8 +216,8 @@ class StoreError : public std::runtime_error {
   using std::runtime_error::runtime_error;
 };
 
-// Thrown when a write fails because the disk or the quota is full. The existing data is unchanged,
-// so the write may be retried.
+// Thrown when a write fails because the disk or the quota is full, or because someone has deleted
+// the new file or its directory. The write has changed no existing data, so it may be retried.
 class NoSpaceError : public StoreError {
  public:
   using StoreError::StoreError;

@@ -36,6 +36,14 @@ unsigned mode_of(const std::string& path) {
 
 }  // namespace
 
+TEST_CASE("a file can be written again if someone deletes it before it gets its final name") {
+  const ScratchDirectory scratch;
+  DataDirectory directory(scratch / "data");
+  directory.create_empty("file.new");
+  std::filesystem::remove(scratch / "data/file.new");
+  CHECK_THROWS_AS(directory.rename("file.new", "file"), NoSpaceError);
+}
+
 TEST_CASE("a missing directory is created with access for its owner only") {
   const ScratchDirectory scratch;
   {
