@@ -98,16 +98,14 @@ void LocalMember::on_link_rejected() {
 void LocalMember::repair_record(std::function<void()> on_repaired) {
   is_record_unsaved_ = true;
   on_record_repaired_ = std::move(on_repaired);
-  survey();
+  if (!survey_task_.running()) {
+    save_in_background();
+  }
 }
 
 void LocalMember::survey() {
   if (survey_task_.running()) {
     return;
-  }
-  if (is_record_unsaved_) {
-    is_record_unsaved_ = false;
-    return save_in_background(formation_.machine().record());
   }
   formation::Survey survey = formation_.machine().begin_survey(net::instant_now(), view());
   if (survey.endpoints.empty()) {
@@ -124,15 +122,17 @@ void LocalMember::decide(const SurveyResult& survey) {
   }
   const auto [decision, explanation] = formation_.decide(view(), survey);
   dial_members();
-  const std::optional<formation::Record> record = formation_.take_changed_record();
   const formation::Action action = decision.action();
-  if (record && action == formation::Action::wait) {
-    save_in_background(*record);
-  } else if (record) {
-    write_record(formation_.directory(), *record);  // The node must serve nobody from here on.
+  if (action == formation::Action::exit) {  // The write below may end the process.
+    logging::log_error(explanation.message, {{"detail", explanation.detail}});
+  }
+  const bool must_save = formation_.take_changed_record() || is_record_unsaved_;
+  if (must_save && action == formation::Action::wait) {
+    save_in_background();
+  } else if (must_save) {  // The node must serve nobody from here on.
+    write_record(formation_.directory(), formation_.machine().record());
   }
   if (action == formation::Action::exit) {
-    logging::log_error(explanation.message, {{"detail", explanation.detail}});
     shutdown_.stop(explanation.exit_code);
   } else if (action == formation::Action::restart) {
     peers_.close();  // No node should join the cluster that this one may leave.
@@ -145,10 +145,11 @@ void LocalMember::decide(const SurveyResult& survey) {
   }
 }
 
-// A slow disk must not stall the loop. No survey starts until the record is durable.
-void LocalMember::save_in_background(const formation::Record& record) {
+// A slow disk must not stall the loop. No survey starts until the write has ended.
+void LocalMember::save_in_background() {
+  is_record_unsaved_ = false;
   survey_task_.start_if_idle(
-      [this, record]() -> std::exception_ptr {
+      [this, record = formation_.machine().record()]() -> std::exception_ptr {
         try {
           write_record(formation_.directory(), record);
           return nullptr;
@@ -161,7 +162,9 @@ void LocalMember::save_in_background(const formation::Record& record) {
           if (error) {
             std::rethrow_exception(error);
           }
-        } catch (const store::NoSpaceError&) {
+        } catch (const store::NoSpaceError& problem) {
+          logging::log_persistent_warning("data directory problem",
+                                          {{"detail", std::string("retrying: ") + problem.what()}});
           is_record_unsaved_ = true;  // The member outlasts a full disk or a deleted directory.
         }
         if (!is_record_unsaved_ && on_record_repaired_) {

@@ -77,7 +77,7 @@ class LocalMember {
   formation::View view() const;
   void survey();
   void decide(const SurveyResult& survey);
-  void save_in_background(const formation::Record& record);
+  void save_in_background();
   void remove_damaged_log();
   void dial_members();
 
@@ -92,7 +92,7 @@ class LocalMember {
   Configuration known_members_;
   Index announced_at_;  // The index of the configuration at the latest announcement.
   bool has_removed_damaged_log_ = false;
-  bool is_record_unsaved_ = false;  // survey() writes the formation record first.
+  bool is_record_unsaved_ = false;  // The next decide() writes the formation record.
   std::function<void()> on_record_repaired_;
   BackgroundTask survey_task_;
 };

@@ -78,6 +78,21 @@ class Device(DamageTest):
             disks[0].free()
             self.assert_repaired_on_disk(member, repairs + 1)
 
+    def test_a_member_that_cannot_write_its_formation_record_warns_and_notices_its_removal(self):
+        disks = {}
+
+        def mount_disk(member):
+            disks[member.name] = self.enterContext(SmallDisk(member.directory, 500 << 20))
+
+        leader, member, _ = self.form(prepare=mount_disk)
+        member_id = int(member.call("maintenance/status")["header"]["member_id"])
+        disks[member.name].fill()
+        flip_bit(member.data_file("formation"), 1)
+        self.wait_for(member, "the warning", lambda: "formation.new: the disk is full" in member.last_log())
+        wait_until("the removal", lambda: leader.etcdctl("member", "remove", f"{member_id:x}").returncode == 0)
+        member.process.wait(40)
+        self.assertIn("permanently removed", member.last_log())
+
 
 class Period(DamageTest):
     def test_a_member_rests_after_its_first_scrub_unless_it_has_had_damage(self):
