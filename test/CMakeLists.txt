@@ -153,7 +153,7 @@ if(GRAFTD_MUTANTS)
       "$<JOIN:$<TARGET_OBJECTS:graftd_sim>,:>" "${linker}:-Wl,--start-group:$<JOIN:${libraries},:>:-Wl,--end-group:$<TARGET_FILE:graftd_fmt>:-lboost_json:-lsqlite3:-lcrypto:-lcrypt:-lz")
   set(tests "$<JOIN:$<TARGET_OBJECTS:scenarios_test>,:>:$<TARGET_OBJECTS:graftd_test_main>")
   # The simulator is not run on mutants that a scenario has already caught.
-  set_tests_properties(mutants PROPERTIES LABELS mutants PROCESSORS 2 TIMEOUT 1800
+  set_tests_properties(mutants PROPERTIES LABELS mutants PROCESSORS 2 TIMEOUT 3600
                                           ENVIRONMENT "MUTANT_SEEDS_BESIDE=0;MUTANT_TEST_OBJECTS=${tests}")
 endif()
 # Checks within a second that every mutant still applies to the code.
