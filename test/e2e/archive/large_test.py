@@ -26,7 +26,8 @@ class LargeOnGraftd(ArchiveCase):
         return relay
 
     def catch_up_in_bounded_memory(self):
-        status = pathlib.Path(f"/proc/{self.archive.catch_up(deadline_s=120).process.pid}/status").read_text()
+        self.archive.catch_up(deadline_s=360 if is_sanitized() else 120)
+        status = pathlib.Path(f"/proc/{self.archive.process.pid}/status").read_text()
         if not is_sanitized():
             self.assertLess(int(re.search(r"VmHWM:\s+(\d+)", status)[1]) << 10, MEMORY_MAX)
         self.archive.stop().verify()

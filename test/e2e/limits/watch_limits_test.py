@@ -8,6 +8,8 @@ import socket
 import unittest
 from concurrent.futures import ThreadPoolExecutor, wait
 
+import pytest
+
 from harness import Cluster, gateway, http_connection, wait_until, wire
 from harness.grpc_client import Http2Connection
 from harness.wire import field
@@ -188,6 +190,7 @@ class LargeRevisions(unittest.TestCase):
         self.assertEqual(len(events), len(keys))
         self.assertTrue(all(key.encode() in event for key, event in zip(keys, events)))
 
+    @pytest.mark.serial  # With a sanitizer, the delete needs a whole core to end before it times out.
     def test_every_api_delivers_a_large_delete_in_the_order_of_its_operations(self):
         keys = self.fill(120_000, lambda _: "v")
         streams = [self.watch(), self.watch(field(WANTS_FRAGMENTS, 1))]

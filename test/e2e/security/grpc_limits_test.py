@@ -5,6 +5,8 @@ import socket
 import struct
 import unittest
 
+import pytest
+
 from harness import Cluster, FileLimitedNode, wait_until
 from harness.grpc_client import GrpcConnection
 from harness.wire import (DATA, HEADERS, HEALTH, PREFACE, PUT, RANGE, RST_STREAM, SETTINGS, call_frames, frame,
@@ -86,6 +88,7 @@ class GrpcLimits(unittest.TestCase):
             gets = run_concurrently(node, RANGE, b"\x0a\x01k", 60)
             self.assertEqual([size > 1_400_000 for size in gets], [True] * 60)
 
+    @pytest.mark.serial
     def test_calls_that_wait_for_a_quorum_do_not_block_local_calls_on_their_connection(self):
         waiting = [(RANGE, b"\x0a\x01k"), (PUT, put_request(100))] * 1500
         local = [(RANGE, b"\x0a\x01k\x38\x01"), ("/etcdserverpb.Maintenance/Status", b"")]
