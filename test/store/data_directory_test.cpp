@@ -36,7 +36,7 @@ unsigned mode_of(const std::string& path) {
 
 }  // namespace
 
-TEST_CASE("a file can be written again if someone deletes it before it gets its final name") {
+TEST_CASE("renaming a deleted file throws the error that allows a retry") {
   const ScratchDirectory scratch;
   DataDirectory directory(scratch / "data");
   directory.create_empty("file.new");

@@ -129,7 +129,7 @@ void LocalMember::decide(const SurveyResult& survey) {
   const bool must_save = formation_.take_changed_record() || is_record_unsaved_;
   if (must_save && action == formation::Action::wait) {
     save_in_background();
-  } else if (must_save) {  // The node must serve nobody from here on.
+  } else if (must_save) {  // The node must serve no client from here on.
     write_record(formation_.directory(), formation_.machine().record());
   }
   if (action == formation::Action::exit) {
