@@ -85,10 +85,10 @@ TEST_CASE_FIXTURE(NetworkThreadFixture, "a network thread passes messages in ord
 
 TEST_CASE_FIXTURE(NetworkThreadFixture, "the messages that wait for a busy owner are limited") {
   send_from_other(3000);
-  loop.poll();
+  // The network thread may answer the probe before it passes on its last batch.
+  CHECK(run_until(loop, [&] { return received.size() + dropped == 3000; }));
   CHECK(received.size() > 1000);
   CHECK(received.size() < 2000);
-  CHECK(received.size() + dropped == 3000);
 }
 
 TEST_CASE_FIXTURE(NetworkThreadFixture, "no callback runs after a network thread is closed") {
