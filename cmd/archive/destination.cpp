@@ -2,6 +2,7 @@
 
 #include "cmd/cli/flag_values.hpp"
 #include "cmd/cli/logging/log.hpp"
+#include "core/time_format.hpp"
 #include "net/loop/clock.hpp"
 
 #include <fmt/core.h>
@@ -286,17 +287,26 @@ bool Destination::needs_replacement() const {
 
 bool Destination::is_base_due(std::uint64_t users_version) {
   const WallInstant now = net::wall_now();
-  if (state_.snapshots.remaining(now, first_retry_delay, snapshot_delay_max) > 0s) {
+  if (!needs_replacement() && !is_regular_base_due(users_version, now)) {
+    clear(Condition::base_postponed);  // More room can make a base unnecessary.
     return false;
   }
-  if (needs_replacement()) {
-    const Duration first = first_replacement_delay_intervals * settings_.interval;
-    return state_.replacements.remaining(now, first, replacement_delay_max) == 0s;
+  Duration delay = state_.snapshots.remaining(now, first_retry_delay, snapshot_delay_max);
+  std::string reason = "the last attempts to save a base have failed";
+  const Duration first = first_replacement_delay_intervals * settings_.interval;
+  const Duration replacement_delay =
+      state_.replacements.remaining(now, first, replacement_delay_max);
+  if (needs_replacement() && replacement_delay > delay) {
+    delay = replacement_delay;
+    reason = "gaps or damage have made several bases necessary in a row";
   }
-  if (is_regular_base_due(users_version, now)) {
+  if (delay == 0s) {
     return true;
   }
-  clear(Condition::base_postponed);  // More room can make a base unnecessary.
+  logging::log_persistent_warning(
+      "delaying the next base to spare the source; to end the wait, stop the archiver and start it "
+      "again",
+      {{"until", format_rfc3339_us(now + delay)}, {"reason", reason}});
   return false;
 }
 

@@ -63,7 +63,8 @@ class Destination {
 
   // ---- Bases ----
 
-  // Returns true if a base is needed and its delay is over. `users_version` is the source's.
+  // Returns true if a base is needed and its delay is over, and logs a delay that is not.
+  // `users_version` is the source's.
   bool is_base_due(std::uint64_t users_version);
 
   // Returns a file and counts the attempt if there is room for the source's snapshot.

@@ -1,5 +1,6 @@
 """Tests that the archiver recovers from outages and slow bases, and that `status` fails meanwhile (tests 3 and 4)."""
 
+import datetime
 import os
 import re
 import signal
@@ -169,6 +170,31 @@ class OutagesOfGraftd(ArchiveCase):
             self.assertIn("in a gap", archive.refusal(moment))
             self.assertIn("in a gap", run("client", "get", "-from", archive.path, "-at", moment, "key").stderr)
         self.assertIn("changes may be missing", run("client", "history", "-from", archive.path, "key").stderr)
+
+    def test_the_log_says_until_when_repeated_gaps_delay_a_base_and_a_restart_ends_the_wait(self):
+        source, archive = self.start_source()
+        for _ in range(2):
+            archive.start().catch_up().kill()  # A clean stop would end the delays.
+            source.put(b"key")
+            source.put(b"key")
+            compact(source, source.put(b"key"))
+        self.assertNotIn("delaying", archive.log())
+        archive.start(interval="100s").wait_log("stop the archiver and start it again")
+        until = re.search(r'delaying the next base.* until=(\S+) reason="gaps or damage', archive.log())[1]
+        delay = datetime.datetime.fromisoformat(until) - datetime.datetime.fromisoformat(now())
+        self.assertTrue(500 < delay.total_seconds() < 600, delay)  # The first delay is six intervals.
+        self.assertIn("see the archiver's log", archive.status().stdout)
+        archive.stop().start(interval="100s").wait("a base", lambda: len(archive.bases()) == 3)
+
+    def test_the_log_says_that_failed_downloads_delay_a_base(self):
+        source, archive = self.start_source()
+        source.put(b"large", b"x" * 100_000)
+        relay = self.start_relay()
+        relay.disturb_bases(Relay.CUT)
+        archive.start().wait_log("delaying the next base")
+        self.assertRegex(archive.log(), r'until=\S+ reason="the last attempts to save a base have failed"')
+        relay.heal()
+        self.assert_complete()
 
     def test_segments_continue_through_writes_and_a_compaction_during_a_slow_base(self):
         source, archive = self.start_source()
