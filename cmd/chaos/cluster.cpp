@@ -212,7 +212,8 @@ Node Cluster::find(const std::string& name_or_address) {
     throw Error(ExitCode::not_found, fmt::format("{} cannot be reached: {}", name, error.what()));
   }
   const bool has_other_name = has_known_name(found.node) && found.node.name != name;
-  const bool has_other_cluster = !found.node.is_paused() && found.cluster_id != cluster_id_;
+  const bool confirms_cluster = !found.cluster_id.empty() && found.cluster_id == cluster_id_;
+  const bool has_other_cluster = !found.node.is_paused() && !confirms_cluster;
   if (has_other_name || has_other_cluster) {
     throw Error(
         ExitCode::conflict,

@@ -14,6 +14,7 @@ grpc_client. The modules wire and peer_frames encode raw frames, for requests th
 from harness.disks import SmallDisk, file_hashes, fingerprint, slow_disk
 from harness.etcd_cluster import EtcdCluster, SwapCluster
 from harness.http_client import Connection, Response, http_connection, request, tls_context
+from harness.impostor import impostor
 from harness.member import ETCD, GRAFTD, Member
 from harness.namespaces import in_own_network
 from harness.node import EVENTS, Cluster, FileLimitedNode, Node

@@ -64,6 +64,10 @@ class Process:
     def alive(self):
         return self.process is not None and self.process.poll() is None
 
+    def is_stopped(self):
+        """Returns True if a signal such as SIGSTOP has stopped the process."""
+        return "State:\tT" in pathlib.Path(f"/proc/{self.process.pid}/status").read_text(encoding="ascii")
+
     def wait_exit(self, timeout=DEADLINE_S):
         """Waits for the process to exit and returns its exit code."""
         return self.process.wait(timeout)

@@ -5,7 +5,7 @@ import re
 import shlex
 import unittest
 
-from harness import Cluster, EtcdCluster, run_graftd, wait_until
+from harness import Cluster, EtcdCluster, Ports, impostor, run_graftd, wait_until
 
 
 class Names(unittest.TestCase):
@@ -102,6 +102,14 @@ class Names(unittest.TestCase):
             self.assertIn("does not confirm", self.chaos(f"127.0.0.1:{first.http_port}", "kill node1", 6))
             self.assertIn("another cluster", self.chaos(cluster.endpoints(), "kill node1", 6))
             self.assertTrue(namesake.is_leader())
+
+    def test_a_node_that_does_not_reveal_its_cluster_is_not_signaled_on_the_word_of_another(self):
+        port = Ports.allocate()
+        with Cluster(1, secure=True) as cluster:
+            victim = cluster.start().nodes[0]
+            with impostor(port, "other", victim):
+                self.assertIn("does not confirm", self.chaos(f"127.0.0.1:{port}", "kill leader", 6))
+            self.assertTrue(victim.is_leader())
 
     def test_members_of_graftd_etcd_that_share_a_port(self):
         with EtcdCluster(3) as cluster:
