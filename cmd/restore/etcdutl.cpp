@@ -127,7 +127,7 @@ void declare_restore_flags(cli::Command& command, Flags& flags) {
                "accept a file without a checksum, such as the db of an etcd member");
   command.option("bump-revision",
                  options.bump_revision,
-                 "advance the revision by N (default: derived from the clock)",
+                 "advance the revision by at least N (default: derived from the clock)",
                  0,
                  static_cast<std::int64_t>(json_safe_limit >> 1));
   command.flag("mark-compacted", flags.mark_compacted, "required with --bump-revision");

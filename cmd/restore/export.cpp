@@ -5,6 +5,7 @@
 #include "cmd/cli/system_info.hpp"
 #include "cmd/node/cluster/etcd_directory.hpp"
 #include "cmd/node/cluster/open_store.hpp"
+#include "cmd/node/cluster/revision_bump.hpp"
 #include "cmd/node/storage/backup_file.hpp"
 #include "cmd/subcommands.hpp"
 #include "core/json_writer.hpp"
@@ -265,8 +266,8 @@ void warn_about_users(const store::archive::Archive& archive,
 // How far a restore must advance the revision.
 struct Bump {
   std::uint64_t amount = 0;
-  // `graftd restore` gets that far by itself. Its default is safer than a number, which would reuse
-  // revisions if the restore were repeated.
+  // `graftd restore` gets that far by itself. Its default is safer than the number, whose margin
+  // would put the revision ahead of the clock.
   bool is_default_enough = false;
 };
 
@@ -317,6 +318,9 @@ int export_archive(const ExportFlags& flags, const cli::Invocation& invocation) 
         archive.describe_gap_before(*moment.span),
         format_rfc3339_us((moment.span - 1)->back().time));
   }
+  if (const auto warning = node::revision_lead_warning({moment.revision.value + bump.amount})) {
+    std::cerr << "graftd export: After the bump, " << *warning << "\n";
+  }
   if (flags.json) {
     std::cout << boost::json::object{{"revision", moment.revision.value},
                                      {"time", time},
@@ -358,7 +362,11 @@ int export_archive(const ExportFlags& flags, const cli::Invocation& invocation) 
   return 0;
 }
 
+// A backup is read as an archive with one base.
 bool is_archive(const std::string& path) {
+  if (std::error_code ignored; files::is_regular_file(path, ignored)) {
+    return !store::etcd::is_fence(path);
+  }
   try {
     return !store::archive::list_files(path).empty();
   } catch (const store::archive::ArchiveError&) {
@@ -409,11 +417,11 @@ int run_export(const ExportFlags& flags, const cli::Invocation& invocation) {
 void add_export_command(cli::Command& graftd) {
   cli::Command& command = graftd.add_command(
       {.name = "export",
-       .operands = "DATA-DIR|ARCHIVE FILE",
+       .operands = "DATA-DIR|ARCHIVE|BACKUP FILE",
        .summary = "write a backup from a stopped node, or from any moment of an archive",
        .description =
-           "From an archive, writes an etcd snapshot of one moment, and prints the commands that "
-           "restore it.\n"
+           "From an archive or a backup, writes an etcd snapshot of one moment, and prints the "
+           "commands that restore it.\n"
            "From a data directory, applies the node's whole log, writes an etcd snapshot, and "
            "prints the last term and "
            "index. The directory is never modified. To lose no write, stop all members, and "

@@ -4,6 +4,7 @@
 #include "cmd/cli/flag_values.hpp"
 #include "cmd/cli/system_info.hpp"
 #include "cmd/node/cluster/restored_store.hpp"
+#include "cmd/node/cluster/revision_bump.hpp"
 #include "cmd/node/options/limits.hpp"
 #include "cmd/node/options/options.hpp"
 #include "cmd/restore/member_list.hpp"
@@ -197,7 +198,7 @@ void declare_flags(cli::Command& command, RestoreOptions& options) {
   command
       .option("bump-revision",
               options.bump_revision,
-              "advance the revision by N (default: derived from the clock)",
+              "advance the revision by at least N (default: derived from the clock)",
               node::parse_revision_bump)
       .placeholder("N");
   command.json_flag(options.json, "print the result as one JSON object");
@@ -213,8 +214,11 @@ void restore(const RestoreOptions& options) {
         input.bytes(),
         options.checksum,
         store::make_file(store::FileDescriptor(input.duplicate_descriptor()), options.file));
-    (options.json ? print_json : print_text)(
-        options, file.summary(), write_directory(options, file));
+    const Revision revision = write_directory(options, file);
+    (options.json ? print_json : print_text)(options, file.summary(), revision);
+    if (const std::optional<std::string> warning = node::revision_lead_warning(revision)) {
+      std::cerr << "graftd restore: warning: " << *warning << "\n";
+    }
     warn_about_dropped_passwords(file.summary().users.dropped_passwords);
   } catch (const store::etcd::CorruptFileError& error) {
     throw std::runtime_error(

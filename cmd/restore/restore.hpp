@@ -27,7 +27,7 @@ struct RestoreOptions {
   std::string raft_address{};
   std::string http_address{};
   std::string initial_cluster{};    // NAME=URL,... in place of the backup's members; may be empty.
-  std::uint64_t bump_revision = 0;  // 0 derives the jump from the clock.
+  std::uint64_t bump_revision = 0;  // The least distance by which the revision jumps.
   store::etcd::SnapshotFile::Checksum checksum =
       store::etcd::SnapshotFile::Checksum::verify_if_present;
   bool json = false;

@@ -3,6 +3,7 @@
 #include "core/bytes.hpp"
 #include "core/entry.hpp"
 #include "core/kv/leases.hpp"
+#include "core/kv/revision_clock.hpp"
 #include "core/overloaded.hpp"
 
 #include <algorithm>
@@ -183,29 +184,20 @@ std::optional<Command> read_command(ByteReader& in) {
   return std::nullopt;
 }
 
-constexpr std::uint64_t microseconds_per_revision = 20;
-
-std::uint64_t ticks_at(std::int64_t wall_us) {
-  return static_cast<std::uint64_t>(std::max<std::int64_t>(wall_us, 0)) / microseconds_per_revision;
-}
-
-// Returns the revision that the clock gives, or 0 if the clock is before 2026 or after 2088.
-std::uint64_t clock_revision(std::int64_t wall_us) {
-  constexpr std::uint64_t start_of_2026 = 1'767'225'600'000'000 / microseconds_per_revision;
-  constexpr std::uint64_t clock_max = 99'000'000'000'000;
-  const std::uint64_t ticks = ticks_at(wall_us);
-  return ticks < start_of_2026 || ticks - start_of_2026 > clock_max ? 0 : ticks - start_of_2026;
-}
-
 }  // namespace
 
 Revision restored_revision(Revision revision, std::int64_t backup_us, BumpRevision bump) {
   const std::uint64_t then = clock_revision(backup_us);
   const std::uint64_t now = clock_revision(bump.wall_us);
-  if (bump.amount == 0 && 0 < then && then < now && then < revision.value) {
-    bump.amount = now - then;
+  if (0 < then && then < now && then < revision.value) {
+    bump.amount = std::max(bump.amount, now - then);
   }
-  return bumped_revision(revision, bump);
+  const Revision by_amount = bumped_revision(revision, bump);
+  if (0 < now && now <= revision.value) {
+    // The store is ahead of the clock, and only an amount of 0 asks for the fallback's long jump.
+    return by_amount;
+  }
+  return std::max(by_amount, bumped_revision(revision, {.wall_us = bump.wall_us}));
 }
 
 Revision bumped_revision(Revision revision, const BumpRevision& bump) {

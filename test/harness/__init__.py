@@ -21,8 +21,8 @@ from harness.node import EVENTS, Cluster, FileLimitedNode, Node
 from harness.ports import Ports
 from harness.process import Process
 from harness.programs import (REPOSITORY, built_program, chaos, clean_environment, etcdctl, etcdctl_command,
-                              etcdctl_credentials, etcdctl_output, fake_time, graftd, is_sanitized, real_etcd,
-                              real_etcdutl, require_program, run_client, run_graftd, simulate, start_graftd,
+                              etcdctl_credentials, etcdctl_output, fake_time, frozen_clock, graftd, is_sanitized,
+                              real_etcd, real_etcdutl, require_program, run_client, run_graftd, simulate, start_graftd,
                               subcommands)
 from harness.server import check_no_alarm, http_addresses
 from harness.vizor import Vizor

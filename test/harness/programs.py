@@ -1,5 +1,6 @@
 """Finds the programs that the tests use, and runs those that finish by themselves."""
 
+import glob
 import os
 import pathlib
 import re
@@ -78,6 +79,13 @@ def fake_time(offset):
     The program faketime fails if a killed user of its library had the same process ID.
     """
     return f"LD_PRELOAD=$(echo /usr/lib/*/faketime/libfaketime.so.1) FAKETIME={offset}"
+
+
+def frozen_clock(moment):
+    """Returns the variables that stop a program's wall clock at `moment`, such as "2030-01-01 00:00:00" in UTC."""
+    require_program("faketime")
+    return {"LD_PRELOAD": glob.glob("/usr/lib/*/faketime/libfaketime.so.1")[0], "FAKETIME": moment, "TZ": "UTC",
+            "FAKETIME_DONT_FAKE_MONOTONIC": "1"}
 
 
 def require_program(name):

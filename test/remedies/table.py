@@ -207,6 +207,8 @@ ARCHIVE_REMEDIES = {
     "viz/revert: Newer Kubernetes objects stay": "live_objects_need_their_exact_key_or_the_destructive_flag",
     "cmd/restore: Stop all members, and restore it on each":
         "the_printed_command_restores_graftd_beyond_every_archived_revision",
+    "cmd/node: give a bump that leads past":
+        "a_bump_past_the_latest_revision_overtakes_a_store_that_is_ahead_of_the_clock",
     "store/archive: Replace it from a copy": "a_damaged_file_can_be_replaced_from_a_copy_or_moved_away",
     "viz/revert: Use -force only if": "a_secret_with_a_retired_encryption_key_is_skipped_unless_forced",
 }

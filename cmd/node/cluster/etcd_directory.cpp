@@ -4,6 +4,7 @@
 #include "cmd/cli/system_info.hpp"
 #include "cmd/node/cluster/etcd_replay.hpp"
 #include "cmd/node/cluster/open_store.hpp"
+#include "cmd/node/cluster/revision_bump.hpp"
 #include "cmd/node/options/sizing.hpp"
 #include "core/json_writer.hpp"
 #include "store/etcd/fence.hpp"
@@ -123,6 +124,14 @@ void check_contents(const Options& options,
   }
 }
 
+// After a bump by etcd's tool, the revision is the old one plus the amount. Only that sum is known
+// and matters, so the amount is taken to be 1.
+Revision choose_restored_revision(const store::etcd::Summary& data) {
+  const std::uint64_t amount = data.is_bumped ? 1 : 0;
+  return kv::restored_revision(
+      {data.revisions.current.value - amount}, data.time_us, make_revision_bump(amount));
+}
+
 // Returns why the data cannot be converted exactly and what to do, or an empty string.
 std::string convert(const Options& options,
                     const SnapshotFile& file,
@@ -132,9 +141,11 @@ std::string convert(const Options& options,
   const store::etcd::Summary& data = file.summary();
   const Revision revision = data.revisions.current;
   if (raft.is_restored) {
-    store = file.load(data.is_bumped
-                          ? revision
-                          : kv::restored_revision(revision, data.time_us, make_revision_bump(0)));
+    const Revision restored = choose_restored_revision(data);
+    store = file.load(restored);
+    if (const std::optional<std::string> warning = revision_lead_warning(restored)) {
+      contents.warnings.push_back(*warning);
+    }
     return "";
   }
   if (data.consistent_index > raft.last_index) {

@@ -58,7 +58,7 @@ class EtcdDirectory {
 
   // Reads all files. Unless there is a refusal or is_in_use(), also loads the data and replays the
   // log to its last entry. The data of a directory that was just restored gets a revision jump,
-  // unless it has had one. Throws StartupError or store::StoreError.
+  // for which a bump by etcd's tool is the minimum. Throws StartupError or store::StoreError.
   Contents read() const;
   // Like read(), but throws StartupError if there is a refusal or is_in_use().
   Contents read_for_conversion() const;

@@ -5,6 +5,7 @@
 #include "cmd/node/cluster/etcd_directory.hpp"
 #include "cmd/node/cluster/formation_settings.hpp"
 #include "cmd/node/cluster/restored_store.hpp"
+#include "cmd/node/cluster/revision_bump.hpp"
 #include "cmd/node/log/sd_notify.hpp"
 #include "cmd/node/options/addresses.hpp"
 #include "cmd/node/options/sizing.hpp"
@@ -524,8 +525,10 @@ class Opener {
     const Configuration alone{.members = {{options_.id, self}},
                               .hash_key = view_.configuration.hash_key,
                               .version = cluster_version_max};
-    const raft::LogWrite write = formation::append_first_entries(
-        stored_->recovered, alone, make_revision_bump(options_.bump_revision));
+    const ForcedBump bump =
+        plan_forced_bump(stored_->recovered, make_revision_bump(options_.bump_revision));
+    const raft::LogWrite write =
+        formation::append_first_entries(stored_->recovered, alone, bump.command);
     stored_->stores.log.force_new_cluster(cli::make_cluster_id(), write);
     update_view();
     logging::log_warning(
@@ -543,6 +546,9 @@ class Opener {
                   ? "start them with -join " + to_string(options_.http_advertised)
                   : "add them again with `etcdctl member add`, starting each before the next",
               options_.name_of(Setting::force_new_cluster))}});
+    if (const std::optional<std::string> warning = revision_lead_warning(bump.revision)) {
+      logging::log_warning("data directory problem", {{"detail", *warning}});
+    }
   }
 
   void create_store(const ClusterId& cluster, StorageId storage_id, const raft::RecoveredLog& log) {

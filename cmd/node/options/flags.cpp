@@ -596,7 +596,8 @@ std::vector<Row> recovery_rows(Flags& /*flags*/, Options& options) {
         [&](const Value& value) {
           options.bump_revision = parse_revision_bump(value.name, value.text);
         }},
-       "with -force-new-cluster: advance the revision by N (default: derived from the clock)",
+       "with -force-new-cluster: advance the revision by at least N (default: derived from the "
+       "clock)",
        by_variable,
        Setting::bump_revision},
   };

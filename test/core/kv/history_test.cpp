@@ -352,6 +352,32 @@ TEST_CASE("a restore passes a store that was ahead of the clock, on whichever da
   }
 }
 
+TEST_CASE("the amount of a restore is a minimum") {
+  constexpr std::int64_t now_us = 1'800'000'000'000'000;
+  const std::uint64_t clock = bumped_revision({1}, {.wall_us = now_us}).value;
+  const auto restored = [](std::uint64_t revision, std::int64_t backup_us, std::uint64_t amount) {
+    return restored_revision({revision}, backup_us, {.wall_us = now_us, .amount = amount}).value;
+  };
+  CHECK(restored(3, 0, 1'000'000'000) == clock);
+  CHECK(restored(3, 0, clock) == clock + 3);
+  CHECK(restored(clock, 0, 5) == clock + 5);
+  // A store that was ahead of the clock a second ago keeps its lead.
+  CHECK(restored(clock, now_us - 1'000'000, 5) == clock + 50'000);
+  CHECK(restored(clock, now_us - 1'000'000, 60'000) == clock + 60'000);
+  CHECK(restored(clock, 0, 0) >= clock + 1'000'000'000);
+  CHECK(restored(clock, 0, ~std::uint64_t{0}) > clock);
+  CHECK(restored(clock, 0, ~std::uint64_t{0}) < json_safe_limit);
+  // The clock is wrong.
+  CHECK(restored_revision({3}, 0, {.wall_us = 0, .amount = 5}).value == 1'000'000'003);
+  CHECK(restored_revision({3}, 0, {.wall_us = 0, .amount = clock}).value == clock + 3);
+}
+
+TEST_CASE("the amount in a log entry is exact, as it was in release 0.1.0") {
+  StateMachine store;
+  store.apply({1}, encode_command(BumpRevision{.wall_us = 1'800'000'000'000'000, .amount = 1000}));
+  CHECK(store.revisions().current == Revision{1001});
+}
+
 TEST_CASE("long histories match a copy of every revision, across compaction and loading") {
   for (std::uint64_t seed = 1; seed <= 3; ++seed) {
     RandomWorkload workload(seed);

@@ -19,8 +19,6 @@ from harness import ETCD, GRAFTD, Ports, SwapCluster, etcdctl_credentials, requi
 from harness.archive import Archive, output, revision_of
 from harness.gateway import ALL_KEYS
 
-BUMPS = {GRAFTD: 1000, ETCD: 0}  # graftd always bumps, and the tool of etcd 3.4.23 cannot.
-
 
 def now():
     return datetime.datetime.now(datetime.timezone.utc).isoformat()
@@ -62,13 +60,13 @@ def flip(path, fraction):
 
 
 def restore(member, program, snapshot):
-    """Restores a stopped member with the tool of `program`, and starts it. The revision grows by BUMPS[program]."""
+    """Restores a stopped member with the tool of `program`, and starts it. Only graftd bumps the revision."""
     if program == ETCD:
         member.restore(snapshot)
     else:
         shutil.rmtree(member.directory, ignore_errors=True)
-        output("restore", "-id", member.name, "-bump-revision", BUMPS[GRAFTD], "-initial-cluster",
-               member.cluster.initial_cluster(), snapshot, member.directory)
+        output("restore", "-id", member.name, "-initial-cluster", member.cluster.initial_cluster(), snapshot,
+               member.directory)
     return member.cluster.run(program, member)
 
 

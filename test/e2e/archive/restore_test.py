@@ -8,10 +8,15 @@ import shlex
 import shutil
 import threading
 
-from e2e.archive.archive_case import BUMPS, ArchiveCase, compact, delete, keys_at, now, restore, values_of
+from e2e.archive.archive_case import ArchiveCase, compact, delete, keys_at, now, restore, values_of
 from harness import ETCD, GRAFTD, real_etcdutl, wait_until
 from harness.archive import output, revision_of, run
 from harness.gateway import Client, Rejected
+
+
+def restored_keys(member, program, revision):
+    """Returns the keys with which a member started from an export of `revision`. graftd has bumped the revision."""
+    return keys_at(member, member.history()[0] if program == GRAFTD else revision)
 
 
 class RandomWriter(threading.Thread):
@@ -104,7 +109,7 @@ class RestoreFromGraftd(ArchiveCase):
             for program in (GRAFTD, ETCD):
                 with self.subTest(revision=revision, program=program):
                     member = self.restored(program, revision)
-                    self.assertEqual(keys_at(member, revision + BUMPS[program]), keys)
+                    self.assertEqual(restored_keys(member, program, revision), keys)
                     member.kill()
 
     def test_a_time_selects_the_last_revision_before_it(self):
@@ -133,7 +138,7 @@ class RestoreFromGraftd(ArchiveCase):
         held = int(source.call("lock/lock", name=b"lock", lease=8)["header"]["revision"])
         archive.catch_up().stop()
         for program, member in [(program, self.restored(program, held)) for program in (GRAFTD, ETCD)]:
-            self.assertEqual([entry["lease"] for entry in keys_at(member, held + BUMPS[program])], ["8", "7"])
+            self.assertEqual([entry["lease"] for entry in restored_keys(member, program, held)], ["8", "7"])
             self.assertEqual(member.call("lease/timetolive", ID=7)["grantedTTL"], "3600")
             wait_until("the lock's expiry", lambda: list(values_of(member)) == ["session"], interval_s=0.1)
 
@@ -231,6 +236,24 @@ class RestoreFromGraftd(ArchiveCase):
         output("client", "-endpoints", f"127.0.0.1:{source.http_port}", "snapshot", "save", backup)
         exported = json.loads(output("export", "-json", "-at", revision_of(source), backup, backup + "2"))
         self.assertLess(exported["bump_revision"], 600 * 50_000)
+        self.assertRegex(run("export", backup, backup + "2").stderr, r"After the bump, .* ahead of the clock until 2")
+
+    def test_a_bump_past_the_latest_revision_overtakes_a_store_that_is_ahead_of_the_clock(self):
+        source, _ = self.follow_printed_command("graftd", GRAFTD, output)
+        saved, backup = revision_of(source), source.save()
+
+        def restore_with(amount):
+            self.cluster.stop()
+            shutil.rmtree(source.directory)
+            result = run("restore", "-id", source.name, "-bump-revision", amount, "-initial-cluster",
+                         self.cluster.initial_cluster(), backup, source.directory)
+            self.cluster.run(GRAFTD)
+            return result.stderr
+
+        self.assertIn("give a bump that leads past the latest revision", restore_with(10**9))
+        latest = source.put(b"lost")
+        restore_with(latest + 1 - saved)
+        self.assertGreater(revision_of(source), latest)
 
     def test_a_second_export_passes_the_revisions_of_the_first_restore(self):
         source, archive = self.start_source()

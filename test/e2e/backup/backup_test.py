@@ -7,7 +7,7 @@ import subprocess
 import tempfile
 import unittest
 
-from harness import Cluster, Node, graftd, run_graftd, wait_until
+from harness import Cluster, Node, frozen_clock, graftd, run_graftd, wait_until
 
 
 class Backups(unittest.TestCase):
@@ -88,8 +88,8 @@ class Backups(unittest.TestCase):
         outputs = []
         for name in "ab":
             directory = os.path.join(self.cluster.directory, name)
-            run = run_graftd("restore", "-id", name, "-initial-cluster", "a=http://a:1,b=http://b:1",
-                             "-bump-revision", "1000", self.file, directory)
+            run = run_graftd("restore", "-id", name, "-initial-cluster", "a=http://a:1,b=http://b:1", self.file,
+                             directory, environment=frozen_clock("2030-01-01 00:00:00"))
             run.check_returncode()
             outputs.append(run.stdout.decode().replace(directory, ""))
         self.assertEqual(*outputs)

@@ -68,15 +68,13 @@ class Restored(unittest.TestCase):
         cluster.run(GRAFTD, cluster.members[2])
         cluster.assert_one_cluster(first.keys())
 
-    def test_a_bumped_revision_is_not_bumped_again(self):
+    def test_a_bump_by_etcds_tool_is_a_minimum(self):
         if "--bump-revision" not in real_etcdutl("snapshot", "restore", "--help").stdout:
             self.skipTest("needs an etcdutl with --bump-revision")
         cluster = self.make_backup(1)
         cluster.stop()
         cluster.members[0].restore(self.backup, "--bump-revision=1000", "--mark-compacted")
-        bumped = int(self.contents["revision"]) + 1000
-        self.assertEqual(cluster.run(GRAFTD).contents(),
-                         {**self.contents, "revision": str(bumped), "history": (bumped, [])})
+        self.assert_has_backup(cluster.run(GRAFTD))
 
     def test_a_restored_directory_on_which_etcd_has_run_keeps_its_revision(self):
         cluster = self.make_backup(1)

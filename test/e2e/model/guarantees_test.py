@@ -278,9 +278,10 @@ class Restores(Guarantees):
 
     def test_the_revision_bump_is_configurable(self):
         cluster, node = self.start(1)
+        node = self.restore(cluster, self.backup_of(node))  # Only a bump beyond the clock is exact.
         revision = put(node, "a")
         backup = self.backup_of(node)
-        self.assertEqual(put(self.restore(cluster, backup, "-bump-revision", "100"), "a"), revision + 101)
+        self.assertEqual(put(self.restore(cluster, backup, "-bump-revision", str(10**9)), "a"), revision + 10**9 + 1)
         self.assertEqual(run_graftd("restore", "-id", "n", "-bump-revision", "0", backup, backup + "0").returncode, 2)
 
     def test_a_forced_cluster_bumps_the_revision_once_and_replicates_it_to_new_members(self):
