@@ -2,7 +2,6 @@
 
 #include "core/ensure.hpp"
 #include "core/kv/state_machine.hpp"
-#include "net/service/etcd_version.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -139,7 +138,6 @@ void BackupStream::on_members(const kv::MembersResponse& response,
   }
   configuration.unstarted = response.unstarted;
   manifest_.buckets = store::etcd::encode_buckets(auth_, alarms_, configuration);
-  manifest_.buckets["meta"]["storageVersion"] = net::etcd_cluster_version;
   writer_.emplace(std::move(manifest_));
   begin_pass();
   watch_for_release();

@@ -109,10 +109,7 @@ Buckets copy_buckets(const BoltFile& file) {
     file.for_each(name, [&](auto key, auto value) { pairs.emplace(key, value); });
   });
   buckets["alarm"].clear();
-  if (buckets.contains("graftd")) {
-    // An export is the way back to etcd, and etcd 3.6 refuses a later version.
-    buckets["meta"].erase("storageVersion");
-  }
+  buckets["meta"].erase("storageVersion");  // etcd 3.6 exits on a later one.
   return buckets;
 }
 

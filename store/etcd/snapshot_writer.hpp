@@ -28,8 +28,8 @@ Buckets encode_buckets(const kv::AuthRecord& auth,
                        const kv::Alarms& alarms,
                        const Configuration& configuration);
 
-// Returns the users, members and other settings of the snapshot `file`, but none of its alarms.
-// Throws CorruptFileError.
+// Returns the users, members and other settings of the snapshot `file`, but neither its alarms nor
+// its storage version. Throws CorruptFileError.
 Buckets copy_buckets(const BoltFile& file);
 
 // Everything in a snapshot except the keys and their history.

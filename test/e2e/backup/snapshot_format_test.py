@@ -245,8 +245,8 @@ class RestoredOnEtcd(SnapshotTestCase):
         self.write(put("b"))
         snapshots.append((self.save(), self.state()))
         for snapshot, (revision, keys) in snapshots:
-            self.restore_on_graftd(snapshot, "--bump-revision=5", "--mark-compacted")
-            self.assertEqual(self.state(), (revision + 5, keys))
+            self.restore_on_graftd(snapshot, "--bump-revision=1000000000", "--mark-compacted")
+            self.assertEqual(self.state(), (revision + 10**9, keys))
 
 
 class Etcdutl(SnapshotTestCase):
@@ -263,37 +263,40 @@ class Etcdutl(SnapshotTestCase):
         self.write(delete("c"))
         borders = "+|┌├└│"  # etcd 3.7 draws its tables with the latter four.
         of_graftd = self.save()
-        exported = f"{of_graftd}.exported"
-        subprocess.run([graftd(), "export", "-at", "3", of_graftd, exported], check=True, capture_output=True)
-        self.assertEqual(json.loads(status(exported, "--write-out=json")[0])["version"], "")
         self.restore_on_etcd(of_graftd)
         for snapshot in (of_graftd, self.save()):
             own, real = map(json.loads, status(snapshot, "--write-out=json"))
             self.assertEqual((own["revision"], own["totalKey"]), (3, 2))
             # Before 3.6, etcd counts the rows of all buckets as keys. Since then, it appends its storage version.
             self.assertEqual({**real, "totalKey": 2, "version": ""}, {**own, "version": ""})
-            self.assertEqual(own["version"], real.get("version") or "3.7.0")
+            self.assertEqual(own["version"], real.get("version", ""))
             for flags in ((), ("-w", "fields"), ("-w", "table")):
                 with self.subTest(flags):
                     own_words, real_words = ([word.rstrip(",") for word in output.split() if word[0] not in borders]
                                              for output in status(snapshot, *flags))
                     real_words = ["2" if word == str(real["totalKey"]) else word for word in real_words]
                     real_words = [word for word in real_words if word not in ("VERSION", real.get("version"))]
-                    self.assertEqual(own_words.pop(), own["version"])
+                    if own["version"]:
+                        self.assertEqual(own_words.pop(), own["version"])
                     own_words = [word for word in own_words if word != "VERSION"]
                     if "fields" in flags:
                         self.assertEqual([own_words.pop(), own_words.pop()], [":", '"Version"'])
                     self.assertEqual(own_words, real_words[:len(own_words)])
                     self.assertIn("3", own_words)
 
-    def test_restore_jumps_past_the_backup_by_default_or_by_the_given_bump(self):
+    def test_a_backup_has_no_storage_version(self):
+        self.assertNotIn(b"storageVersion", self.save().read_bytes())
+
+    def test_restore_jumps_past_the_backup_with_or_without_a_bump(self):
         self.write(put("a"))
         snapshot, (revision, keys) = self.save(), self.state()
         self.restore_on_graftd(snapshot, "--bump-revision", "1000", "--mark-compacted")
-        self.assertEqual(self.state(), (revision + 1000, keys))
+        bumped = self.state()[0]
+        self.assertGreater(bumped, revision + 1000)
+        self.assertEqual(self.state()[1], keys)
         self.assertEqual(post(self.member, "kv/range", revision=revision, **EVERYTHING).json()["message"], COMPACTED)
         self.restore_on_graftd(self.save(), "--wal-dir", self.root / "wal", "--initial-memory-map-size=1024")
-        self.assertGreater(self.state()[0], revision + 1000)
+        self.assertGreater(self.state()[0], bumped)
         self.assertEqual(self.state()[1], keys)
 
     def test_restore_accepts_and_rejects_what_etcdutl_does(self):

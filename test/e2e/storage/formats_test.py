@@ -179,6 +179,14 @@ class FrozenFormats(unittest.TestCase):
             self.assertEqual(archived_history(archive), expected["archived_history"])
             self.assertEqual(exported_contents(archive), expected["archived_contents"])
 
+    def test_an_export_drops_the_storage_version_that_its_source_has(self):
+        for directory, _, cluster in self.each_format():
+            unpack(os.path.join(directory, "archive.tar.xz"), cluster)
+            exported = pathlib.Path(cluster.directory, "exported")
+            for source in (os.path.join(directory, "store.backup"), os.path.join(cluster.directory, "archive")):
+                output_of("export", source, exported)
+                self.assertNotIn(b"storageVersion", exported.read_bytes())
+
 
 class EarlierFormats(unittest.TestCase):
     REFUSAL = b"has the format of a graftd from before commit 75998533"
