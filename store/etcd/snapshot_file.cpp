@@ -178,6 +178,7 @@ SnapshotFile::SnapshotFile(std::string_view bytes,
   summary_.digest = combine_digests(leases.digest(), summary_.digest);
   read_alarms();
   read_users_and_origin();
+  summary_.cluster_version = read_small_bucket("cluster")["clusterVersion"];
   summary_.members = read_small_bucket("members");
   for (const auto& [id, value] : read_small_bucket("members_removed")) {
     summary_.removed_members.insert(id);

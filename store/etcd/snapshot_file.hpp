@@ -30,6 +30,7 @@
 //   lease                       the ID and TTL of each lease; leases restart with their full TTL
 //   alarm                       the active alarms
 //   auth, authRoles, authUsers  whether authentication is enabled, the roles and the users
+//   cluster                     the version of an etcd cluster
 //   members, members_removed    the members as JSON; before etcd 3.6, these may be wrong
 //   graftd                      API tokens, native permissions and the origin; etcd ignores it
 //   graftd_stamps               the time and the author of each revision; etcd ignores it
@@ -56,6 +57,7 @@ struct Summary {
   ClusterId cluster{"etcd"};      // The cluster that was backed up.
   std::int64_t time_us = 0;       // The Unix time of the backup, or 0 if it is unknown.
   std::string storage_version{};  // Unvalidated. Only etcd 3.6 and later record one.
+  std::string cluster_version{};  // Unvalidated, such as "3.4.0". graftd records none.
   Users users{};
   std::uint64_t auth_revision = 0;  // As etcd counts it.
   kv::Alarms alarms{};

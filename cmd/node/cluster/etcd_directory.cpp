@@ -209,6 +209,7 @@ Contents read_contents(const Options& options, const std::string& database, bool
                         cli::format_bytes((data.live + data.history).memory),
                         raft.last_term.value,
                         raft.last_index.value),
+                    .cluster_version = data.cluster_version,
                     .alarms = data.alarms};
   check_contents(options, data, raft, contents);
   if (loads_data && contents.refusals.empty()) {

@@ -47,6 +47,7 @@ class EtcdDirectory {
   struct Contents {
     formation::EtcdLog log{};
     std::string description{};
+    std::string cluster_version{};        // See store::etcd::Summary.
     std::vector<std::string> refusals{};  // Why this member cannot take part in a conversion.
     std::vector<std::string> warnings{};
     // Why this member's data cannot be converted exactly, which matters only if its log is the most

@@ -166,6 +166,18 @@ store::FileDescriptor open_temp_file(const std::string& directory) {
   return file;
 }
 
+std::vector<std::string> upgrade_warnings(const std::string& cluster_version) {
+  if (!cluster_version.starts_with("3.4.") && !cluster_version.starts_with("3.5.")) {
+    return {};
+  }
+  return {fmt::format(
+      "the data is from etcd {}, so for its clients the swap is also an upgrade to etcd 3.7: with "
+      "authentication enabled, Status, alarm and lease calls need a login, and compaction needs "
+      "the role root; the peer port serves no clients; try your clients and scripts on graftd "
+      "first",
+      cluster_version.substr(0, 3))};
+}
+
 // The files of a running etcd can change while they are read.
 Findings check_etcd_directory(const Options& options, const std::string& database) {
   constexpr int attempts_max = 3;
@@ -186,6 +198,7 @@ Findings check_etcd_directory(const Options& options, const std::string& databas
       add(Severity::ok, {options.data_directory + " has etcd's " + contents.description});
       add(Severity::error, contents.refusals);
       add(Severity::warning, contents.warnings);
+      add(Severity::warning, upgrade_warnings(contents.cluster_version));
       if (!contents.obstacle.empty()) {
         add(Severity::error,
             {"the conversion is refused if this member has the latest writes: " +

@@ -1,5 +1,6 @@
 """Tests `graftd etcd check`, which reports beforehand whether a conversion would be refused."""
 
+import pathlib
 import re
 import shutil
 import threading
@@ -8,6 +9,7 @@ import unittest
 from e2e.migration.writers import Writers
 from harness import ETCD, GRAFTD, SwapCluster, fingerprint, is_sanitized, require_program, wait_until
 from harness.certificates import require_client_certificates
+from harness.gateway import Client, Rejected
 
 
 def errors(report, check):
@@ -50,6 +52,29 @@ class Check(unittest.TestCase):
 
     def test_it_warns_about_backups_that_copy_the_database(self):
         self.assertRegex(self.member.check()[1], "warning .* copying member/snap/db .*etcdctl snapshot save")
+
+    def test_it_warns_that_the_swap_is_an_upgrade_only_before_etcd_3_6(self):
+        self.cluster.stop()
+        database = pathlib.Path(self.member.directory, "member", "snap", "db")
+        for version, is_upgrade in (("3.4", True), ("3.5", True), ("3.6", False), ("3.7", False)):
+            content, count = re.subn(rb"(?<=clusterVersion)3\.\d", version.encode(), database.read_bytes())
+            self.assertGreater(count, 0)
+            database.write_bytes(content)
+            code, report = self.member.check()
+            self.assertEqual(code, 0, report)
+            self.assertEqual(re.findall(r"warning .* from etcd (\S+), .* upgrade to etcd 3\.7: .* Status", report),
+                             [version] if is_upgrade else [])
+
+    def test_its_warning_about_the_upgrade_is_true(self):
+        self.member.add_user("app", "password", b"app/")
+        self.member.enable_auth()
+        self.cluster.stop()
+        self.cluster.run(GRAFTD)
+        for login, path, body in ((None, "maintenance/status", {}), (None, "maintenance/alarm", {}),
+                                  (None, "lease/grant", {"TTL": 60}),
+                                  (("app", "password"), "kv/compaction", {"revision": self.member.put(b"key")})):
+            self.assertRaises(Rejected, Client(self.member, login).attempt, path, **body)
+            self.member.call(path, **body)
 
     def assert_predicts_refusal(self, problem):
         code, report = self.member.check()
