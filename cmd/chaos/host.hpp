@@ -123,6 +123,7 @@ class Host {
   // may not inspect. The result is empty if `host` is not a name or address of this machine.
   virtual std::vector<Listener> listeners(const std::string& host, std::uint16_t port) = 0;
   // Sends a signal to `process`. Returns false if the process has exited or permission is denied.
+  // A host that acts for the web UI throws Error if the process is not one that it may signal.
   virtual bool send_signal(const Process& process, int signal_number) = 0;
 
   // Returns the inode number of the caller's network namespace, or 0 if it cannot be read.

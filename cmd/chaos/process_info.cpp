@@ -2,6 +2,7 @@
 
 #include "cmd/cli/config_file.hpp"
 #include "cmd/cli/environment.hpp"
+#include "cmd/cli/flag_values.hpp"
 #include "cmd/cli/usage_error.hpp"
 
 #include <fmt/format.h>
@@ -9,12 +10,16 @@
 #include <algorithm>
 #include <arpa/inet.h>
 #include <charconv>
+#include <chrono>
+#include <ctime>
 #include <filesystem>
 #include <fstream>
 #include <set>
 #include <sstream>
 #include <string_view>
+#include <sys/stat.h>
 #include <system_error>
+#include <unistd.h>
 
 namespace graftd::chaos {
 namespace {
@@ -26,6 +31,15 @@ std::vector<std::string> read_proc_strings(const std::filesystem::path& path) {
     strings.push_back(text);
   }
   return strings;
+}
+
+std::string variable_value(const std::string& variable, const ProcessInfo& process) {
+  for (const std::string& entry : process.environment) {
+    if (entry.starts_with(variable + "=")) {
+      return entry.substr(variable.size() + 1);
+    }
+  }
+  return "";
 }
 
 // Returns the value of the flag `name`, or else of its variable, which begins with `env_prefix`.
@@ -43,13 +57,7 @@ std::string flag_value(const std::string& name,
       return i + 1 < argv.size() ? argv[i + 1] : "";
     }
   }
-  const std::string variable = cli::env_var_for_flag(name, env_prefix) + "=";
-  for (const std::string& entry : process.environment) {
-    if (entry.starts_with(variable)) {
-      return entry.substr(variable.size());
-    }
-  }
-  return "";
+  return variable_value(cli::env_var_for_flag(name, env_prefix), process);
 }
 
 std::string config_file_value(const std::string& name, const std::filesystem::path& path) {
@@ -70,6 +78,54 @@ bool runs_command(const ProcessInfo& process, std::string_view command, std::str
   }
   return std::filesystem::path(argv[0]).filename() == link ||
          (argv.size() > 1 && argv[1] == command);
+}
+
+std::chrono::nanoseconds to_duration(const timespec& time) {
+  return std::chrono::seconds(time.tv_sec) + std::chrono::nanoseconds(time.tv_nsec);
+}
+
+// Returns true if the file has not changed since `start_time`, in clock ticks since boot.
+bool is_unchanged_since(const std::filesystem::path& path, std::uint64_t start_time) {
+  struct stat file{};
+  if (::stat(path.c_str(), &file) != 0) {
+    return false;
+  }
+  timespec uptime{};
+  ::clock_gettime(CLOCK_BOOTTIME, &uptime);
+  const auto boot = std::chrono::system_clock::now().time_since_epoch() - to_duration(uptime);
+  const auto tick = std::chrono::nanoseconds(std::chrono::seconds(1)) / ::sysconf(_SC_CLK_TCK);
+  const auto ticks = static_cast<std::int64_t>(start_time) + 1;  // The kernel rounds down.
+  return to_duration(file.st_ctim) < boot + ticks * tick;
+}
+
+// Returns the value that -chaos had when the node started, or "" if it had none or is unknown.
+std::string initial_chaos_value(std::int64_t pid, std::uint64_t start_time) {
+  const ProcessInfo process = read_process_info(pid);
+  std::string variable = variable_value("GRAFTD_CHAOS", process);
+  if (runs_command(process, "etcd", "etcd")) {
+    return variable;
+  }
+  for (const std::string& argument : process.command_line) {
+    if (argument == "--") {
+      break;
+    }
+    if (argument == "-chaos" || argument == "--chaos") {
+      return "true";
+    }
+    if (argument.starts_with("-chaos=") || argument.starts_with("--chaos=")) {
+      return argument.substr(argument.find('=') + 1);
+    }
+  }
+  const std::filesystem::path file = flag_value("config", process);
+  if (!variable.empty() || file.empty()) {
+    return variable;
+  }
+  // In a container, the same path names another file than it does here.
+  const std::filesystem::path base =
+      fmt::format("/proc/{}/{}", pid, file.is_absolute() ? "root" : "cwd");
+  const std::filesystem::path path = base / file.relative_path();
+  const std::string value = config_file_value("chaos", path);
+  return is_unchanged_since(path, start_time) ? value : "";
 }
 
 // Formats a socket address as /proc/net/tcp and tcp6 do: as 32-bit words in the host's byte order.
@@ -165,6 +221,14 @@ std::string configured_name(const ProcessInfo& process) {
     return flag_value("name", process, "ETCD_");
   }
   return setting_of("id", process);
+}
+
+bool was_started_with_chaos(std::int64_t pid, std::uint64_t start_time) {
+  try {
+    return cli::parse_boolean_flag("-chaos", initial_chaos_value(pid, start_time));
+  } catch (const cli::UsageError&) {
+    return false;
+  }
 }
 
 std::vector<std::int64_t> listening_pids(const std::vector<Address>& addresses,

@@ -32,6 +32,11 @@ std::string setting_of(const std::string& name, const ProcessInfo& process);
 // Returns the name that the node was given with -id or etcd's --name, or "" if none is visible.
 std::string configured_name(const ProcessInfo& process);
 
+// Returns true if the node `pid` was started with -chaos, GRAFTD_CHAOS or that setting in its
+// -config file. The file counts only if it has not changed since `start_time`, which is in clock
+// ticks since boot. The node is not asked, because another program could answer in its place.
+bool was_started_with_chaos(std::int64_t pid, std::uint64_t start_time);
+
 // Returns the processes that accept TCP connections to `port` at one of `addresses`, which must be
 // addresses of this machine.
 std::vector<std::int64_t> listening_pids(const std::vector<Address>& addresses, std::uint16_t port);

@@ -1,6 +1,8 @@
 #include "cmd/demo/demo.hpp"
 
+#include "cmd/chaos/chaos.hpp"
 #include "cmd/chaos/host.hpp"
+#include "cmd/chaos/system_host.hpp"
 #include "cmd/cli/system_info.hpp"
 #include "cmd/vizor/lessons/lesson_server.hpp"
 #include "cmd/vizor/ui_commands.hpp"
@@ -10,6 +12,38 @@
 #include <fmt/core.h>
 
 namespace graftd::demo {
+namespace {
+
+// The machine as the demo's web UI uses it. Every local user can send commands to that web UI, and
+// can listen at the address of a killed node.
+class DemoHost : public chaos::SystemHost {
+ public:
+  explicit DemoHost(Nodes& nodes) : SystemHost(chaos::call_http), nodes_(nodes) {}
+
+  chaos::HttpResponse send_http(const chaos::HttpRequest& request) override {
+    if (nodes_.has_exited(request.address)) {
+      return {.body = fmt::format("the node at {} has exited", to_string(request.address)),
+              .is_refused = true};
+    }
+    return SystemHost::send_http(request);
+  }
+
+  bool send_signal(const chaos::Process& process, int signal_number) override {
+    if (!nodes_.send_signal(static_cast<pid_t>(process.pid), signal_number)) {
+      throw chaos::Error(
+          chaos::ExitCode::no_privilege,
+          fmt::format("process {} was not signaled, because it is not a running node that the demo "
+                      "started; to signal another node, run `graftd chaos` in a shell",
+                      process.pid));
+    }
+    return true;
+  }
+
+ private:
+  Nodes& nodes_;
+};
+
+}  // namespace
 
 Demo::Demo(const Options& options, Ports ports)
     : options_(options), nodes_(options.nodes, ports), server_(loop_, server_options(ports)) {
@@ -49,7 +83,8 @@ viz::server::Options Demo::server_options(Ports ports) {
     if (line.at(1) == "restart") {
       return restart(line.at(2));
     }
-    return vizor::run_ui_command(line, endpoints, url_);
+    DemoHost host(nodes_);
+    return vizor::run_ui_command(line, endpoints, url_, host);
   };
   return server;
 }

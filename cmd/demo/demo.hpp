@@ -17,9 +17,10 @@
 //   nodes.hpp    the child processes and their directory
 //   ports.hpp    the reservation that keeps a killed node's ports for its restart
 //
-// The demo injects no faults itself. The web UI runs `graftd chaos` commands, as any vizor with
-// -allow-chaos does. Only `chaos restart` needs the demo, and reaches it through the web UI's
-// POST /api/command. Such a request can only name a node, whose command line is fixed.
+// The web UI runs `graftd chaos` commands, as any vizor with -allow-chaos does, but their signals
+// go only to the process IDs that Nodes holds. In a shell, only `chaos restart` needs the demo, and
+// reaches it through the web UI's POST /api/command. Such a request can only name a node, whose
+// command line is fixed.
 
 namespace graftd::demo {
 

@@ -191,6 +191,20 @@ pid_t Nodes::restart(const std::string& name) {
   return pid;
 }
 
+// The kernel reuses a PID only after the process was reaped, which the lock prevents.
+bool Nodes::send_signal(pid_t pid, int signal_number) {
+  const std::scoped_lock lock(mutex_);
+  if (std::ranges::none_of(nodes_, [pid](const Node& node) { return node.pid == pid; })) {
+    return false;
+  }
+  return ::kill(pid, signal_number) == 0;
+}
+
+bool Nodes::has_exited(const HostPort& address) {
+  return std::ranges::any_of(
+      nodes_, [&](Node& node) { return node.client.address() == address && !is_running(node); });
+}
+
 // The data is about to be deleted, so a graceful shutdown would only take longer.
 void Nodes::stop() {
   const std::scoped_lock lock(mutex_);

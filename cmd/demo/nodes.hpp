@@ -38,6 +38,12 @@ class Nodes {
   // if there is no such node, if it is still running, or if it does not start.
   pid_t restart(const std::string& name);
 
+  // Sends a signal to the node whose process is `pid`. Returns false if there is no such node.
+  bool send_signal(pid_t pid, int signal_number);
+
+  // Returns true if `address` is the client address of a node that has no process.
+  bool has_exited(const HostPort& address);
+
   // Kills the nodes and waits for them. None can be started afterward.
   void stop();
 

@@ -1,9 +1,10 @@
 #include "cmd/vizor/ui_commands.hpp"
 
 #include "cmd/chaos/chaos.hpp"
-#include "cmd/chaos/system_host.hpp"
 #include "cmd/cli/flag_values.hpp"
 #include "core/ensure.hpp"
+
+#include <fmt/core.h>
 
 #include <exception>
 #include <sstream>
@@ -18,6 +19,7 @@ constexpr int exit_rejected = 2;
 int dispatch_ui_command(const viz::server::CommandLine& line,
                         const std::vector<HostPort>& endpoints,
                         const std::string& vizor_url,
+                        chaos::Host& host,
                         std::ostream& output) {
   if (endpoints.empty()) {
     throw std::runtime_error(
@@ -34,22 +36,36 @@ int dispatch_ui_command(const viz::server::CommandLine& line,
     return std::nullopt;
   };
   const std::vector<std::string> args(line.begin() + 1, line.end());
-  chaos::SystemHost host(chaos::call_http);
   return chaos::run_chaos(args, environment, host, output, output);
 }
 
 }  // namespace
 
+ChaosNodesHost::ChaosNodesHost() : SystemHost(chaos::call_http) {}
+
+bool ChaosNodesHost::send_signal(const chaos::Process& process, int signal_number) {
+  if (is_alive(process) && !chaos::was_started_with_chaos(process.pid, process.start_time)) {
+    throw chaos::Error(
+        chaos::ExitCode::no_privilege,
+        fmt::format("process {} was not signaled, because the node was started without -chaos, or "
+                    "its -config file has changed since; restart the node with -chaos "
+                    "(GRAFTD_CHAOS=true for `graftd etcd`), or run `graftd chaos` in a shell",
+                    process.pid));
+  }
+  return SystemHost::send_signal(process, signal_number);
+}
+
 viz::server::CommandResult run_ui_command(const viz::server::CommandLine& line,
                                           const std::vector<HostPort>& endpoints,
-                                          const std::string& vizor_url) {
+                                          const std::string& vizor_url,
+                                          chaos::Host& host) {
   ensure(!line.empty(), "a UI command line is not empty");
   chaos::Command shell_command{.argv = {"graftd"}};
   shell_command.argv.insert(shell_command.argv.end(), line.begin(), line.end());
   std::ostringstream output;
   int exit_code = exit_rejected;
   try {
-    exit_code = dispatch_ui_command(line, endpoints, vizor_url, output);
+    exit_code = dispatch_ui_command(line, endpoints, vizor_url, host, output);
   } catch (const std::exception& error) {
     output << error.what() << "\n";
   }

@@ -93,8 +93,8 @@ void declare_cluster_flags(cli::Command& command, ServeFlags& flags) {
                "own permissions; requires -certs or a loopback -addr");
   command.flag("allow-chaos",
                flags.allow_chaos,
-               "allow the web UI to kill, pause, partition and delay nodes; requires -certs or a "
-               "loopback -addr");
+               "allow the web UI to kill, pause, partition and delay nodes that were started with "
+               "-chaos; requires -certs or a loopback -addr");
   cli::declare_credential_flags(command, flags.credentials);
   cli::declare_etcdctl_flags(command, flags.credentials);
 }
@@ -296,7 +296,8 @@ void parse_action_flags(const ServeFlags& flags, ServeConfig& config) {
   }
   config.server.run_command = [own_url](const viz::server::CommandLine& line,
                                         const std::vector<HostPort>& endpoints) {
-    return run_ui_command(line, endpoints, own_url);
+    ChaosNodesHost host;
+    return run_ui_command(line, endpoints, own_url, host);
   };
 }
 

@@ -30,6 +30,7 @@
 //  * -allow-chaos and -allow-writes require -certs or a loopback address.
 //  * The web UI controls only the cluster of -nodes or, without that flag, of the current user's
 //    local nodes that send their events to this vizor (local_nodes.hpp) or of the default node.
+//  * The web UI signals only nodes that were started with -chaos (ui_commands.hpp).
 
 namespace graftd::vizor {
 

@@ -30,6 +30,12 @@ std::string usage_error(const std::vector<std::string>& arguments) {
   return "";
 }
 
+viz::server::CommandResult run_in_ui(const viz::server::CommandLine& line,
+                                     const std::vector<HostPort>& endpoints) {
+  ChaosNodesHost host;
+  return run_ui_command(line, endpoints, "", host);
+}
+
 }  // namespace
 
 TEST_CASE("vizor stays on loopback unless the network is trusted") {
@@ -58,19 +64,19 @@ TEST_CASE("web UI commands require -allow-chaos and a loopback address") {
 
 TEST_CASE("a web UI command returns its command line, exit code and output") {
   const std::vector<HostPort> endpoints = {{"127.0.0.1", 1}};  // Nothing listens on port 1.
-  const viz::server::CommandResult usage = run_ui_command({"chaos", "kill"}, endpoints, "");
+  const viz::server::CommandResult usage = run_in_ui({"chaos", "kill"}, endpoints);
   CHECK(usage.command == "graftd chaos kill");
   CHECK(usage.exit_code == 2);
   CHECK(usage.output.find("missing node") != std::string::npos);
   const viz::server::CommandResult unreachable =
-      run_ui_command({"chaos", "clear", "-on", "node0"}, endpoints, "");
+      run_in_ui({"chaos", "clear", "-on", "node0"}, endpoints);
   CHECK(unreachable.exit_code == 5);
   CHECK(unreachable.output.find("127.0.0.1:1") != std::string::npos);
-  CHECK(run_ui_command({"chaos", "it's"}, endpoints, "").command == R"(graftd chaos 'it'\''s')");
+  CHECK(run_in_ui({"chaos", "it's"}, endpoints).command == R"(graftd chaos 'it'\''s')");
 }
 
 TEST_CASE("a web UI command does not fall back to the default endpoint") {
-  const viz::server::CommandResult result = run_ui_command({"chaos", "status"}, {}, "");
+  const viz::server::CommandResult result = run_in_ui({"chaos", "status"}, {});
   CHECK(result.exit_code == 2);
   CHECK(result.output.find("start vizor with -nodes") != std::string::npos);
 }

@@ -12,7 +12,7 @@ import subprocess
 import tempfile
 import unittest
 
-from harness import Cluster, Vizor, clean_environment, graftd, in_own_network, request, run_graftd, wait_until
+from harness import Cluster, Vizor, clean_environment, graftd, impostor, in_own_network, request, run_graftd, wait_until
 
 NOBODY = 65534
 USUAL_ENDPOINTS = "127.0.0.1:11000,127.0.0.1:11001,127.0.0.1:11002"
@@ -57,6 +57,9 @@ class Demo:
 
     def command(self, headers=None, **body):
         return request(self.port, "POST", "/api/command", json.dumps(body), timeout=60, headers=headers)
+
+    def endpoints(self):
+        return self.shell("echo $GRAFTD_ENDPOINTS").strip().split(",")
 
     def faults(self):
         return [fault["text"] for fault in request(self.port, "GET", "/api/status").json()["state"]["faults"]]
@@ -142,6 +145,45 @@ class WithProgram(unittest.TestCase):
             self.assertEqual((refusal["exit"], len(processes_in(demo.directory))), (6, 3))
             demo.shell(re.search("`(.*)`", refusal["output"])[1])
             self.assertEqual(demo.command(action="restart", node="node0").json()["exit"], 0)
+
+    def test_the_page_signals_the_nodes_of_the_demo_also_after_a_restart(self):
+        with idle_demo("-nodes", "1") as demo:
+            for action, name in (("pause", "leader"), ("resume", "node0"), ("kill", "node0"), ("restart", "node0"),
+                                 ("pause", "node0"), ("heal", ""), ("pause", "node0"), ("kill", "node0")):
+                result = demo.command(action=action, node=name).json()
+                self.assertEqual(result["exit"], 0, result)
+                self.assertIn("process fault", result["output"])
+            self.assertEqual(demo.command(action="kill", node="node0").json()["exit"], 5)
+
+    def test_an_impostor_at_the_address_of_a_killed_node_is_ignored(self):
+        with idle_demo("-nodes", "2") as demo, Cluster(3) as other:
+            victim = other.nodes[2].start()
+            victim.wait_for("the election", victim.is_leader)
+            demo.command(action="kill", node="node0")
+            with impostor(int(demo.endpoints()[0].split(":")[1]), "node0", victim, victim.status()["cluster"]):
+                for action in ("pause", "resume", "kill"):
+                    self.assertEqual(demo.command(action=action, node="node1").json()["exit"], 0, action)
+                for action in ("isolate", "pause", "kill"):
+                    for name in (victim.id, "leader"):
+                        self.assertEqual(demo.command(action=action, node=name).json()["exit"], 5, (action, name))
+            self.assertTrue(victim.is_leader())
+
+    def test_a_member_that_the_demo_did_not_start_is_not_signaled(self):
+        with idle_demo("-nodes", "2") as demo, Cluster(3) as other:
+            guest = other.nodes[2].start("-join", demo.endpoints()[0])
+            wait_until("the guest's address", lambda: demo.command(action="clear", node=guest.id).json()["exit"] == 0)
+
+            def assert_refused(*actions):
+                for action in actions:
+                    result = demo.command(action=action, node=guest.id).json()
+                    self.assertNotEqual(result["exit"], 0, result)
+                    self.assertIn("not a running node that the demo started", result["output"])
+
+            assert_refused("pause", "kill")
+            demo.shell(f"graftd chaos pause {guest.id}")
+            wait_until("the pause", guest.is_stopped)
+            assert_refused("resume", "clear", "heal", "kill")
+            self.assertTrue(guest.is_stopped())
 
     def test_a_process_fault_is_shown_until_the_node_runs_again(self):
         with idle_demo() as demo:
