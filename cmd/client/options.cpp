@@ -159,7 +159,10 @@ void declare_key_flags(cli::Command& command, Options& options) {
 
 void declare_revert_flags(cli::Command& command, Flags& flags) {
   viz::revert::Scope& scope = flags.options.scope;
-  command.flag("exact", flags.is_exact, "treat each operand as one key, not as a prefix");
+  command.flag("exact",
+               flags.is_exact,
+               "treat each operand as one key, not as a prefix; this also overwrites a live "
+               "Kubernetes object, and restores one that is otherwise left to its controller");
   command.flag("glob",
                flags.is_glob,
                "treat each operand as a pattern for whole keys, in which * also matches slashes");

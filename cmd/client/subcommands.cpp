@@ -219,10 +219,12 @@ cli::CommandSpec revert_spec() {
               "Shows what would change and asks first. Deleted keys return, changed keys get their "
               "old values, and newer keys are deleted, all in new revisions that watchers see. Of "
               "Kubernetes' objects, only the missing ones return, unless you pass -exact or "
-              "-destructive. The preview lists the keys that are unsafe to write as skipped. A key "
-              "is also skipped if it changes after the preview. The exit code is 1 then, or if a "
-              "missing Secret or namespace cannot return, or an object is still being deleted. An "
-              "interrupted revert can be run again.",
+              "-destructive. Jobs, Pods that have an owner or are encrypted, and ReplicaSets and "
+              "EndpointSlices whose owner is live return only with -exact. The preview lists the "
+              "keys that are unsafe to write as skipped. A key is also skipped if it changes after "
+              "the preview. The exit code is 1 then, or if a missing Secret or namespace cannot "
+              "return, or an object is still being deleted. An interrupted revert can be run "
+              "again.",
           .examples =
               "graftd client revert app/ jobs/ -to 10m\n"
               "graftd client revert -exact app/color -to 4711\n"

@@ -300,8 +300,7 @@ def delete_and_revert(archive):
             store.member.output("compact", "--physical", str(store.revision()))
             with store.api_server("new") as server, controllers(server):
                 check_revert(store, server, archive, before)
-                kept = pods & wait_for_pods(server, "shop", REPLICAS)
-                print(f"the namespace is back, with {len(kept)} of its {REPLICAS} original Pods")
+                assert pods.isdisjoint(wait_for_pods(server, "shop", REPLICAS))
             archive.wait_for(store.revision())
         upload(archive.path)
         return time_before, before, store.revision()
@@ -457,6 +456,55 @@ def test_a_default_revert_leaves_live_objects_alone(live):
     live.wait_for("pod/db-0", ".spec.nodeName", "node-1")
     live.wait_for("lease/leader", ".spec.holderIdentity", "former")
     live.wait_for("pv/disk", ".status.phase", "Released")  # Its driver would now erase it.
+
+
+def test_a_default_revert_keeps_the_running_pods_and_repeats_no_job(live):
+    def run_pods(node, ready_since):
+        """Plays the scheduler and the kubelet, and returns the UIDs of the Pods."""
+        uids = wait_for_pods(live.server, "live", REPLICAS)
+        ready = {"type": "Ready", "status": "True", "lastTransitionTime": ready_since}
+        for pod in items(live.server, "live", "pods"):
+            name = pod["metadata"]["name"]
+            status, body = live.server.request("POST", f"/api/v1/namespaces/live/pods/{name}/binding",
+                                               {"metadata": {"name": name}, "target": {"name": node}})
+            assert status == 201, body
+            live.kubectl("patch", f"pod/{name}", "--subresource=status", "--type=merge", "-p",
+                         json.dumps({"status": {"phase": "Running", "conditions": [ready]}}))
+        return uids
+
+    def keys(kind):
+        return {f"/registry/{kind}/live/{item['metadata']['name']}" for item in items(live.server, "live", kind)}
+
+    create_application(live.server, "live")
+    run_pods("old-node", "2020-01-01T00:00:00Z")
+    live.kubectl("create", "job", "migrate", "--image=db:1")
+    wait_for_pods(live.server, "live", REPLICAS + 1)
+    wait_until("an EndpointSlice", lambda: keys("endpointslices"), DEADLINE_S, 0.5)
+    left = keys("pods") | keys("jobs") | keys("replicasets") | keys("endpointslices")
+    live.mark_revision()
+
+    live.kubectl("delete", "configmap/deleted", "secret/password", "job/migrate")
+    live.kubectl("patch", "deployment/web", "-p", json.dumps({"spec": {
+        "revisionHistoryLimit": 0, "strategy": {"type": "Recreate", "rollingUpdate": None},
+        "template": {"metadata": {"labels": {"version": "2"}}}}}))
+    live.kubectl("delete", "pods", "--selector=!version", "--force", "--wait=false")
+    live.kubectl("delete", "endpointslices", "--all", "--wait=false")
+    wait_until("only new Pods", lambda: [pod["metadata"]["labels"].get("version") for pod in items(
+        live.server, "live", "pods")] == ["2"] * REPLICAS, DEADLINE_S, 0.5)
+    running = run_pods("new-node", "2021-01-01T00:00:00Z")
+    wait_until("the end of the old objects", lambda: not any(live.stored(*left).values()), DEADLINE_S, 0.5)
+
+    _, actions = live.revert("-namespace", "live")
+    assert {actions[key] for key in left} == {"skip"}
+    assert {key for key in actions if actions[key] != "skip"} == {live.DELETED, "/registry/secrets/live/password"}
+    live.wait_for("configmap/deleted", ".data.color", "blue")
+    time.sleep(10)  # The ReplicaSet controller would act within this time.
+    pods = [pod["metadata"] for pod in items(live.server, "live", "pods")]
+    assert {pod["uid"] for pod in pods if "deletionTimestamp" not in pod} == running
+
+    job = "/registry/jobs/live/migrate"
+    assert live.revert("-exact", job)[1] == {job: "restore"}
+    live.wait_for("job/migrate", ".metadata.name", "migrate")
 
 
 def test_a_terminating_namespace_returns_after_a_revert_of_its_own_key(live):

@@ -210,6 +210,7 @@ ARCHIVE_REMEDIES = {
     "cmd/node: give a bump that leads past":
         "a_bump_past_the_latest_revision_overtakes_a_store_that_is_ahead_of_the_clock",
     "store/archive: Replace it from a copy": "a_damaged_file_can_be_replaced_from_a_copy_or_moved_away",
+    "viz/revert: To restore one anyway": "pods_and_jobs_are_left_to_their_controllers_unless_their_keys_are_named",
     "viz/revert: Use -force only if": "a_secret_with_a_retired_encryption_key_is_skipped_unless_forced",
 }
 

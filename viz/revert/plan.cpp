@@ -56,7 +56,8 @@ class RetiredKeys {
     if (is_new) {
       bool& is_retired = verdict->second;
       is_retired = !wanted.empty();
-      questions_.for_each_value(resource_prefix(key), [&](std::string_view live) {
+      const auto all = [](std::string_view) { return true; };
+      questions_.scan(resource_prefix(key), all, [&](const std::string&, std::string_view live) {
         is_retired = values::encryption_prefix(live) != wanted;
         return is_retired;
       });
@@ -77,11 +78,134 @@ const std::string& namespace_of(const values::KubernetesObject& object) {
   return object.kind == "Namespace" ? object.name : object.name_space;
 }
 
+// Returns `key` without its last segment.
+std::string_view parent(std::string_view key) { return key.substr(0, key.rfind('/')); }
+
 // Returns the namespace in a key such as "/registry/pods/NAMESPACE/web".
 std::string_view parent_segment(std::string_view key) {
-  key = key.substr(0, key.rfind('/'));
+  key = parent(key);
   const std::size_t slash = key.rfind('/');
   return slash == std::string_view::npos ? key : key.substr(slash + 1);
+}
+
+// Returns the API server's --etcd-prefix in a key such as "PREFIX/pods/shop/web".
+std::string etcd_prefix(std::string_view key) { return std::string(parent(parent(parent(key)))); }
+
+// Returns the kind of a step's past object, or "" if it is a custom resource, which can have the
+// name of a built-in kind. Of the objects that cannot be decoded, it recognizes four kinds by key.
+std::string_view built_in_kind(const Step& step,
+                               const std::optional<values::KubernetesObject>& object) {
+  if (object) {
+    const bool is_custom =
+        contains(object->api_version, ".") && !contains(object->api_version, ".k8s.io/");
+    return is_custom ? std::string_view() : object->kind;
+  }
+  // The key of a custom resource has its API group after the prefix.
+  const std::string prefix = etcd_prefix(step.key);
+  const std::size_t last_slash = prefix.rfind('/');
+  const bool is_custom = last_slash != 0 && prefix.find('.', last_slash) != std::string::npos;
+  if (is_custom || !values::is_object(step.past->value)) {
+    return {};
+  }
+  static const std::map<std::string_view, std::string_view> kinds = {
+      {"endpointslices", "EndpointSlice"},
+      {"jobs", "Job"},
+      {"pods", "Pod"},
+      {"replicasets", "ReplicaSet"}};
+  const auto kind = kinds.find(parent_segment(parent(step.key)));
+  return kind == kinds.end() ? std::string_view() : kind->second;
+}
+
+// The present objects that could own a step's object. They need not be in the scope of the revert,
+// so they are read from the cluster when they are first needed.
+class LiveOwners {
+ public:
+  LiveOwners(const Plan& plan, const Questions& questions) : questions_(questions) {
+    for (const Step& step : plan.steps) {
+      namespaces_.emplace(parent_segment(step.key));
+    }
+  }
+
+  // Returns true if the object at `key` has a live owner. Encryption hides UIDs, and then the name
+  // decides: the controller of "web" in `owner_resource` names its objects "web-SUFFIX".
+  bool own(const std::string& key,
+           const std::optional<values::KubernetesObject>& object,
+           std::string_view owner_resource) {
+    if (object && object->owner_uids.empty()) {
+      return false;
+    }
+    const std::string prefix = etcd_prefix(key);
+    if (prefixes_.insert(prefix).second) {
+      read(prefix);
+    }
+    const std::string name = key.substr(key.rfind('/') + 1);
+    const std::string namesake = fmt::format("{}/{}/{}/{}",
+                                             prefix,
+                                             owner_resource,
+                                             parent_segment(key),
+                                             name.substr(0, name.rfind('-')));
+    if (!object) {
+      return keys_.contains(namesake);
+    }
+    const auto is_live = [&](const std::string& uid) { return uids_.contains(uid); };
+    return std::ranges::any_of(object->owner_uids, is_live) || encrypted_keys_.contains(namesake);
+  }
+
+ private:
+  // An owner is in the same namespace, or has a key such as "/registry/example.com/widgets/NAME".
+  void read(const std::string& prefix) {
+    const auto may_be_owner = [&](std::string_view key) {
+      return namespaces_.contains(parent_segment(key)) ||
+             contains(parent_segment(parent(key)), ".");
+    };
+    questions_.scan(
+        prefix + "/", may_be_owner, [&](const std::string& key, std::string_view value) {
+          keys_.insert(key);
+          if (const auto object = values::decode_object(value)) {
+            uids_.insert(object->uid);
+          } else {
+            encrypted_keys_.insert(key);
+          }
+          return true;
+        });
+  }
+
+  const Questions& questions_;
+  std::set<std::string, std::less<>> namespaces_;
+  std::set<std::string> prefixes_;  // Those that have been read.
+  std::set<std::string> keys_;
+  std::set<std::string> encrypted_keys_;
+  std::set<std::string> uids_;
+};
+
+// A controller has replaced its missing objects, or will. An old Pod returns as Ready on its former
+// node, so that its ReplicaSet deletes a running one instead.
+void leave_to_controllers(Plan& plan, const Objects& objects, const Questions& questions) {
+  LiveOwners owners(plan, questions);
+  for (std::size_t i = 0; i < objects.size(); ++i) {
+    Step& step = plan.steps[i];
+    const auto& object = objects[i];
+    if (step.action() != "restore") {
+      continue;
+    }
+    const std::string_view kind = built_in_kind(step, object);
+    if (kind == "Job") {
+      step.skipped = "it is a Job, which could run again";
+    } else if (kind == "Pod" && !object) {
+      step.skipped = "it is an encrypted Pod, which may have an owner";
+    } else if (kind == "Pod" && !object->owner_uids.empty()) {
+      step.skipped = "it is a Pod that has an owner";
+    } else if ((kind == "ReplicaSet" && owners.own(step.key, object, "deployments")) ||
+               (kind == "EndpointSlice" && owners.own(step.key, object, "services/specs"))) {
+      step.skipped = "its owner is live";
+    }
+    if (!step.skipped.empty()) {
+      plan.notes.insert(
+          "Controllers create the Pods, Jobs, ReplicaSets and EndpointSlices that they need, and "
+          "old ones can displace those that are running. To restore one anyway, revert its key "
+          "with -exact.");
+    }
+  }
 }
 
 // A write to etcd bypasses the API server, and controllers then act on things that no archive has:
@@ -233,7 +357,7 @@ Stage first_stage(const Step& step, const std::optional<values::KubernetesObject
   if (resource.ends_with("/replicasets/") || resource.ends_with("/jobs/")) {
     return Stage::encrypted_pod_owners;
   }
-  return resource.ends_with("/pods/") ? Stage::encrypted_pods : Stage::encrypted;
+  return Stage::encrypted;
 }
 
 std::string unmatched_message(const Scope& scope, const std::string& operand) {
@@ -383,16 +507,22 @@ Plan Planner::finish(const Questions& questions) {
           "-leased also reverts keys with a lease, which can give a lock two holders.");
     } else if (is_lease_gone(lease)) {
       step.skipped = "its lease is gone";
-    } else if (objects.back() && !objects.back()->owner_uids.empty() && step.mod_revision == 0) {
-      plan.notes.insert(
-          "Kubernetes deletes an object whose owner is missing, and controllers may "
-          "create surplus Pods meanwhile. If you can, stop kube-controller-manager first.");
     }
   }
   steps_.clear();
   protect_live_objects(plan, scope_);
+  if (scope_.match != Scope::Match::exact) {
+    leave_to_controllers(plan, objects, questions);
+  }
   if (!scope_.is_forced) {
     skip_hazards(plan, objects, questions, still_terminating(plan, terminating_));
+  }
+  for (std::size_t i = 0; i < objects.size(); ++i) {
+    if (plan.steps[i].action() == "restore" && objects[i] && !objects[i]->owner_uids.empty()) {
+      plan.notes.insert(
+          "Kubernetes deletes an object whose owner is missing, and controllers may "
+          "create surplus Pods meanwhile. If you can, stop kube-controller-manager first.");
+    }
   }
   place_after_owners(plan.steps, objects);
   std::ranges::stable_sort(plan.steps, is_written_before);

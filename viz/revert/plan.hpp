@@ -23,7 +23,8 @@ struct PlanError : std::runtime_error {
 
 // The keys that a revert covers, and what it may do to them.
 struct Scope {
-  // In a `glob`, as in fnmatch(3), * matches any text including slashes.
+  // In a `glob`, as in fnmatch(3), * matches any text including slashes. Only `exact` brings back
+  // the Kubernetes objects that are otherwise left to their controllers.
   enum class Match : std::uint8_t { prefix, exact, glob };
 
   std::vector<std::string> operands{};
@@ -58,7 +59,6 @@ enum class Stage : std::uint8_t {
   ordinary,
   encrypted,
   encrypted_pod_owners,  // ReplicaSets and Jobs, which usually have owners themselves.
-  encrypted_pods,
   object_deletions,
 };
 
@@ -90,11 +90,14 @@ struct Plan {
 
 // What a Planner must ask the cluster.
 struct Questions {
+  using Selector = std::function<bool(std::string_view key)>;
+  using Visitor = std::function<bool(const std::string& key, std::string_view value)>;
+
   std::function<bool(std::uint64_t lease)> is_lease_gone;
-  // Calls `visit` with the present values of the keys that begin with `prefix`, until it returns
-  // false.
-  std::function<void(const std::string& prefix, const std::function<bool(std::string_view)>& visit)>
-      for_each_value;
+  // Calls `visit` for the present keys that begin with `prefix` and that `selects` accepts, until
+  // it returns false.
+  std::function<void(const std::string& prefix, const Selector& selects, const Visitor& visit)>
+      scan;
 };
 
 // Compares the past with the present. It holds the past values, but not the present ones.

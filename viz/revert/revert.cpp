@@ -114,28 +114,29 @@ Revision read_keys(etcdclient::Client& client,
 
 // If the user may not inspect a lease, the write finds out whether it exists.
 Questions ask(etcdclient::Client& client) {
-  return {
-      .is_lease_gone =
-          [&client](std::uint64_t lease) {
-            pb::LeaseTimeToLiveRequest request;
-            request.set_id(static_cast<std::int64_t>(lease));
-            try {
-              return client.call<pb::LeaseTimeToLiveResponse>("Lease/LeaseTimeToLive", request)
-                         .grantedttl() <= 0;
-            } catch (const grpc::CallError& error) {
-              return error.code == grpc::StatusCode::not_found;
-            }
-          },
-      .for_each_value =
-          [&client](const std::string& prefix, const std::function<bool(std::string_view)>& visit) {
-            Revision latest;
-            etcdclient::scan(
-                range_call(client),
-                kv::prefix_range(prefix),
-                latest,
-                [](std::string_view) { return true; },
-                [&](const pb::KeyValue& kv) { return visit(kv.value()); });
-          }};
+  return {.is_lease_gone =
+              [&client](std::uint64_t lease) {
+                pb::LeaseTimeToLiveRequest request;
+                request.set_id(static_cast<std::int64_t>(lease));
+                try {
+                  return client.call<pb::LeaseTimeToLiveResponse>("Lease/LeaseTimeToLive", request)
+                             .grantedttl() <= 0;
+                } catch (const grpc::CallError& error) {
+                  return error.code == grpc::StatusCode::not_found;
+                }
+              },
+          .scan =
+              [&client](const std::string& prefix,
+                        const Questions::Selector& selects,
+                        const Questions::Visitor& visit) {
+                Revision latest;
+                etcdclient::scan(
+                    range_call(client),
+                    kv::prefix_range(prefix),
+                    latest,
+                    selects,
+                    [&](const pb::KeyValue& kv) { return visit(kv.key(), kv.value()); });
+              }};
 }
 
 void write_steps(etcdclient::Client& client,

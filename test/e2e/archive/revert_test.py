@@ -1,6 +1,7 @@
 """Tests `graftd client revert` through etcd's API: its scopes, its credentials, and its care for Kubernetes."""
 
 import base64
+import json
 import re
 
 from e2e.archive import kubernetes_objects
@@ -56,7 +57,7 @@ class RevertGraftd(ArchiveCase):
                   {"/registry/deployments/shop/web": kubernetes_objects.deployment("shop", "web", 5),
                    "/registry/services/specs/shop/front": encode("Service", "shop", "front")},
                   {"/registry/replicasets/shop/web-1": encode("ReplicaSet", "shop", "web-1", owner="web")},
-                  {f"/registry/pods/shop/{number}": encode("Pod", "shop", str(number), owner="web-1")
+                  {f"/registry/configmaps/shop/{number}": encode("ConfigMap", "shop", str(number), owner="web-1")
                    for number in range(70)}]
         others = {"/registry/pods/shop2/pod": encode("Pod", "shop2", "pod"),
                   "/registry/pods/default/shop": encode("Pod", "default", "shop"),
@@ -74,6 +75,38 @@ class RevertGraftd(ArchiveCase):
         self.assertEqual(set(written), {key for stage in stages for key in stage})
         for owners, dependents in zip(stages, stages[1:]):  # One transaction may write both.
             self.assertLessEqual(max(map(written.get, owners)), min(map(written.get, dependents)))
+
+    def test_pods_and_jobs_are_left_to_their_controllers_unless_their_keys_are_named(self):
+        source, _ = self.start_source()
+        encode = kubernetes_objects.encode
+        live = {"/registry/deployments/shop/web": kubernetes_objects.deployment("shop", "web", 5),
+                "/registry/services/specs/shop/front": encode("Service", "shop", "front")}
+        left = {"/registry/jobs/shop/migrate": encode("Job", "shop", "migrate"),
+                "/registry/pods/shop/web-1-a": encode("Pod", "shop", "web-1-a", owner="web-1"),
+                "/registry/pods/shop/hidden": b"k8s:enc:aescbc:v1:key:\xff",
+                "/registry/replicasets/shop/web-1": encode("ReplicaSet", "shop", "web-1", owner="web"),
+                "/registry/endpointslices/shop/front-a": encode("EndpointSlice", "shop", "front-a", owner="front")}
+        returning = {"/registry/pods/shop/bare": encode("Pod", "shop", "bare"),
+                     "/registry/secrets/shop/key": encode("Secret", "shop", "key", owner="web"),
+                     "/registry/persistentvolumeclaims/shop/db": encode("PersistentVolumeClaim", "shop", "db", "web")}
+        others = {"/registry/pods/other/hidden": b"k8s:enc:aescbc:v1:key:\xfe"}
+        good = self.write(live | left | returning | others)
+        backup = source.save()
+        for key in left:
+            delete(source, key.encode())
+        for flags in (("-namespace", "shop", "-to", good), ("/registry/", "-deleted", "-from", backup),
+                      ("-glob", "/registry/*/shop/*", "-destructive", "-force", "-to", good)):
+            for key in returning:
+                delete(source, key.encode())
+            printed = self.revert(*flags)
+            self.assertEqual(set(self.revisions()), {*live, *returning, *others}, printed)
+            self.assertEqual(set(re.findall(r"(?m)^skip +(\S+) \(.+\)$", printed)), set(left))
+        listed = output("client", "-endpoints", source.client_url, "revert", "-o", "json", "-to", good,
+                        "/registry/replicasets/")
+        self.assertEqual(json.loads(listed),
+                         {"action": "skip", "key": "/registry/replicasets/shop/web-1", "reason": "its owner is live"})
+        self.revert("-to", good, re.search(r"To restore one anyway, revert its key with (\S+)\.", printed)[1], *left)
+        self.assertLess(set(left), set(self.revisions()))
 
     def test_objects_that_were_being_deleted_need_an_earlier_moment_or_force(self):
         source, archive = self.start_source()

@@ -5,6 +5,8 @@
 #include <doctest/doctest.h>
 
 #include <algorithm>
+#include <array>
+#include <tuple>
 
 namespace graftd::viz::revert {
 namespace {
@@ -22,14 +24,14 @@ Lines plan(const Scope& scope, const Keys& past, const Keys& present) {
   for (const auto& [key, value] : present) {
     scope.covers(key) ? planner.add_present(key, {value, 0, 9}) : void();
   }
-  const Questions questions{
-      [](std::uint64_t) { return false; },
-      [&](const std::string& prefix, const std::function<bool(std::string_view)>& visit) {
-        for (auto key = present.lower_bound(prefix);
-             key != present.end() && key->first.starts_with(prefix) && visit(key->second);
-             ++key) {
-        }
-      }};
+  const Questions questions{[](std::uint64_t) { return false; },
+                            [&](const std::string& prefix, const auto& selects, const auto& visit) {
+                              for (const auto& [key, value] : present) {
+                                if (key.starts_with(prefix) && selects(key) && !visit(key, value)) {
+                                  return;
+                                }
+                              }
+                            }};
   Lines lines;
   for (const Step& step : planner.finish(questions).steps) {
     lines.push_back(std::string(step.action()) + " " + step.key);
@@ -78,13 +80,97 @@ TEST_CASE("a namespace returns before its objects, and owners before their depen
               "restore /r/a.io/apps/shop/app",
               "restore /r/deployments/shop/d",
               "restore /r/replicasets/shop/r",
-              "restore /r/pods/shop/p",
+              "skip /r/pods/shop/p",
               "delete /r/b/shop/n"});
   CHECK(plan({{""}},
              {{"a", kubernetes_object("A", "", "a", owned_by("b"))},
               {"b", kubernetes_object("B", "", "b", owned_by("a"))}},
              {})
             .size() == 2);
+}
+
+const std::string ciphertext = "k8s:enc:aescbc:v1:key:x";
+
+// Returns an object of the namespace "shop" in JSON. Its UID is its name.
+std::string json_object(const std::string& api_version,
+                        const std::string& kind,
+                        const std::string& name,
+                        const std::string& owner = "") {
+  const std::string owners = owner.empty() ? "" : R"({"uid":")" + owner + R"("})";
+  return R"({"apiVersion":")" + api_version + R"(","kind":")" + kind +
+         R"(","metadata":{"namespace":"shop","uid":")" + name + R"(","ownerReferences":[)" +
+         owners + "]}}";
+}
+
+TEST_CASE("Jobs, and Pods that have an owner or are encrypted, return only by their exact keys") {
+  const std::vector<std::tuple<std::string, std::string, std::string>> cases = {
+      {"skip", "/jobs/shop/a", kubernetes_object("Job", "shop", "a")},
+      {"skip", "/jobs/shop/a", json_object("batch/v1", "Job", "a", "cron")},
+      {"skip", "/jobs/shop/a", ciphertext},
+      {"skip", "/pods/shop/a", kubernetes_object("Pod", "shop", "a", owned_by("gone"))},
+      {"skip", "/pods/shop/a", json_object("v1", "Pod", "a", "gone")},
+      {"skip", "/pods/shop/a", ciphertext},
+      {"restore", "/pods/shop/a", kubernetes_object("Pod", "shop", "a")},
+      {"restore", "/pods/shop/a", json_object("v1", "Pod", "a")},
+      {"restore", "/jobs/shop/a", "text"},
+      {"restore", "/cronjobs/shop/a", ciphertext},
+      {"restore", "/secrets/pods/a", ciphertext},
+      {"restore", "/secrets/shop/a", kubernetes_object("Secret", "shop", "a", owned_by("job"))},
+      {"restore", "/example.com/jobs/shop/a", json_object("example.com/v1", "Job", "a")},
+      {"restore", "/example.com/jobs/shop/a", ciphertext}};
+  for (const std::string prefix : {"/registry", "/kubernetes.io", "/clusters/a/registry"}) {
+    for (const auto& [action, path, value] : cases) {
+      const std::string key = prefix + path;
+      const Keys past = {{key, value}};
+      for (const Scope& scope :
+           {Scope{.operands = {key}, .is_forced = true},
+            Scope{.operands = {key}, .match = Scope::Match::glob, .is_forced = true},
+            Scope{.operands = {"/"}, .only_deleted = true, .is_forced = true},
+            Scope{.operands = {"/"}, .is_forced = true, .is_destructive = true}}) {
+        CHECK(plan(scope, past, {}) == Lines{action + " " + key});
+      }
+      CHECK(plan({.operands = {key}, .match = Scope::Match::exact, .is_forced = true}, past, {}) ==
+            Lines{"restore " + key});
+    }
+  }
+}
+
+TEST_CASE(
+    "a ReplicaSet or an EndpointSlice is skipped if its owner is live, even outside the scope") {
+  for (const std::string prefix : {"/registry", "/kubernetes.io", "/clusters/a/registry"}) {
+    for (const auto& [api_version, kind, resource, owner_resource] :
+         {std::array<std::string, 4>{"apps/v1", "ReplicaSet", "/replicasets", "/deployments"},
+          {"discovery.k8s.io/v1", "EndpointSlice", "/endpointslices", "/services/specs"}}) {
+      const std::string key = prefix + resource + "/shop/my-web-1";
+      const std::string owner_key = prefix + owner_resource + "/shop/my-web";
+      const std::string owner = kubernetes_object("Owner", "shop", "uid");
+      const std::string successor = kubernetes_object("Owner", "shop", "other-uid");
+      const std::string owned = kubernetes_object(kind, "shop", "my-web-1", owned_by("uid"));
+      const std::vector<std::tuple<std::string, std::string, Keys>> cases = {
+          {"skip", owned, {{owner_key, owner}}},
+          {"skip", json_object(api_version, kind, "my-web-1", "uid"), {{owner_key, owner}}},
+          {"skip", owned, {{prefix + "/a.io/apps/shop/x", json_object("a.io/v1", "App", "uid")}}},
+          {"skip", owned, {{prefix + "/a.io/apps/x", kubernetes_object("App", "", "uid")}}},
+          {"skip", owned, {{owner_key, ciphertext}}},
+          {"skip", ciphertext, {{owner_key, ciphertext}}},
+          {"skip", ciphertext, {{owner_key, owner}}},
+          {"restore", owned, {}},
+          {"restore", owned, {{owner_key, successor}}},
+          {"restore", owned, {{"/another-cluster/deployments/shop/my-web", owner}}},
+          {"restore", ciphertext, {{owner_key + "2", ciphertext}}},
+          {"restore", kubernetes_object(kind, "shop", "my-web-1"), {{owner_key, ciphertext}}}};
+      for (const auto& [action, value, present] : cases) {
+        const Keys past = {{key, value}};
+        CHECK(plan({.operands = {key}, .is_forced = true}, past, present) ==
+              Lines{action + " " + key});
+        CHECK(plan({.operands = {key}, .match = Scope::Match::exact, .is_forced = true},
+                   past,
+                   present) == Lines{"restore " + key});
+      }
+      CHECK(plan({{"/"}}, {{key, owned}, {owner_key, owner}}, {}) ==
+            Lines{"restore " + owner_key, "restore " + key});
+    }
+  }
 }
 
 TEST_CASE("an object that was being deleted is skipped, and so is everything in such a namespace") {
@@ -107,12 +193,11 @@ TEST_CASE("an object that was being deleted is skipped, and so is everything in 
 
 TEST_CASE("a live object is overwritten only by its exact key, and deleted only on request") {
   const std::string head = R"({"kind":"A","apiVersion":"v1","metadata":{},"spec":)";
-  const std::string encrypted = "k8s:enc:aescbc:v1:key:x";
   for (const std::string& object : {kubernetes_object("Pod", "shop", "p"),
                                     head + "1}",
                                     " " + head + "1}",
                                     head + std::string(300, '[') + std::string(300, ']') + "}",
-                                    encrypted,
+                                    ciphertext,
                                     std::string("\xd9\xd9\xf7\xa1japiVersion")}) {
     CAPTURE(object);
     const Keys past = {{"is", "text"}, {"plain", "1"}, {"was", object}};
