@@ -20,8 +20,7 @@ enum class DialError : std::uint8_t {
 // Returns the value of `error_code`, such as "tls-timeout". It is empty for DialError::none.
 std::string_view dial_error_code(DialError error);
 
-// The inverse of dial_error_code(); an unknown `code` is DialError::other. Release 75998533 sends
-// no code, so an empty one is derived from `text`, as that release words it.
-DialError parse_dial_error(std::string_view code, std::string_view text);
+// The inverse of dial_error_code(); an unknown `code` is DialError::other.
+DialError parse_dial_error(std::string_view code);
 
 }  // namespace graftd

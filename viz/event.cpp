@@ -135,17 +135,7 @@ Body parse_stop(const Details& details) {
               .error = get_text(details, "error", text_bytes_max)};
 }
 
-// Release 75998533 sends no code, so the messages of that release stand for theirs.
-Body parse_log(const Details& details) {
-  const std::string_view message = get_string(details, "msg");
-  if (details.contains("code")) {
-    return LogMessage{get_name(details, "code")};
-  }
-  if (message == "found damaged data" || message == "state differs from the majority") {
-    return LogMessage{"damaged"};
-  }
-  return LogMessage{message == "repaired this member" ? "repaired" : ""};
-}
+Body parse_log(const Details& details) { return LogMessage{get_name(details, "code")}; }
 
 Body parse_stall(const Details& details) { return Stall{get_duration_us(details, "us")}; }
 
@@ -279,10 +269,9 @@ Body parse_config_change(const Details& details) {
 }
 
 Body parse_connection(const Details& details) {
-  return PeerConnection{
-      .peer = get_name(details, "peer"),
-      .state = get_name(details, "state"),
-      .error = parse_dial_error(get_string(details, "error_code"), get_string(details, "error"))};
+  return PeerConnection{.peer = get_name(details, "peer"),
+                        .state = get_name(details, "state"),
+                        .error = parse_dial_error(get_string(details, "error_code"))};
 }
 
 // Parses a message ID such as "node0.1.42" (sender, incarnation, number). The sender's name may

@@ -251,35 +251,6 @@ struct MetricWriter {
   }
 };
 
-// The previous release has the fields below instead of "service_states". Its clients and its vizor
-// read them during a rolling upgrade.
-void write_previous_service(const MemberReport& report, MetricWriter write) {
-  using enum ServiceState;
-  write("outside", !report.is_voter() && report.role != "learner");
-  write("recovering", report.service.has(recovering));
-  write("corrupt_alarm", report.service.has(corrupt_alarm));
-  if (report.service.is_withdrawn()) {
-    write("condition", std::string(name_of(report.service.state())));
-  } else if (report.service.has(degraded)) {
-    write("condition", std::string(name_of(degraded)));
-  }
-}
-
-Service read_previous_service(const boost::json::object& object) {
-  using enum ServiceState;
-  Service service{parse_service_state(net::get_string(object, "condition")).value_or(serving)};
-  if (net::get_bool(object, "recovering")) {
-    service.add(recovering);
-  }
-  if (net::get_bool(object, "outside")) {
-    service.add(service.has(recovering) ? joining : outside);
-  }
-  if (net::get_bool(object, "corrupt_alarm")) {
-    service.add(corrupt_alarm);
-  }
-  return service;
-}
-
 struct MetricReader {
   const boost::json::object& object;
 
@@ -299,7 +270,6 @@ struct MetricReader {
   void operator()(std::string_view name, Service& service) const {
     const boost::json::array* states = net::find_array(object, name);
     if (states == nullptr) {
-      service = read_previous_service(object);
       return;
     }
     for (const boost::json::value& state : *states) {
@@ -310,7 +280,7 @@ struct MetricReader {
   }
 
   void operator()(std::string_view name, DialError& value) const {
-    value = parse_dial_error(net::get_string(object, name), net::get_string(object, "error"));
+    value = parse_dial_error(net::get_string(object, name));
   }
 
   // Skips the items in which the field `required` is empty.
@@ -374,7 +344,6 @@ const PeerMetrics* MemberReport::find_peer(const std::string& peer) const {
 
 std::string encode_report(const MemberReport& report) {
   std::string out = "{";
-  write_previous_service(report, MetricWriter{out});
   visit_report_fields(report, MetricWriter{out});
   return out + "}";
 }

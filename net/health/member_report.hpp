@@ -179,7 +179,6 @@ struct MemberReport {
   std::string earlier_exit{};       // How one before it ended, if that differs.
   bool was_exit_clean = false;
 
-  // The previous release reports none of these.
   std::optional<std::int64_t> leaderless_us{};  // How long the member has run without a leader.
   std::int64_t election_timeout_us = 500'000;
   std::int64_t apply_wait_us = 0;                 // See ServiceFacts.
@@ -243,7 +242,7 @@ struct MemberReport {
 
   std::optional<std::int64_t> cert_expires_us{};  // The end of the validity of tls.crt.
   std::optional<std::int64_t> ca_expires_us{};    // The same for the last CA in ca.crt to expire.
-  // When their renewals are overdue. Earlier releases do not report this.
+  // When their renewals are overdue.
   std::optional<std::int64_t> cert_overdue_us{};
   std::optional<std::int64_t> ca_overdue_us{};
   std::vector<PeerMetrics> peers{};

@@ -35,8 +35,6 @@ inline constexpr std::int64_t round_trip_us = 250'000;
 inline constexpr std::int64_t injected_round_trip_us = 50'000;
 // An injected loss of this share of the messages can cause elections and failed requests.
 inline constexpr std::int64_t disruptive_loss_percent = 20;
-// Unless its member reports otherwise, a certificate is overdue this long before it expires.
-inline constexpr std::int64_t certificate_us = std::int64_t{30} * 86'400 * 1'000'000;
 inline constexpr std::int64_t elections = 3;
 inline constexpr std::int64_t clock_offset_us = 1'000'000;
 inline constexpr std::int64_t starved_seconds = 4;

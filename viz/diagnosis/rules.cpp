@@ -420,12 +420,11 @@ class RuleEvaluation {
       return;
     }
     const std::int64_t time_us = report.cluster_time_us() + (now_us_ - report.observed_us);
-    const auto is_overdue = [time_us](std::int64_t end_us, std::optional<std::int64_t> overdue_us) {
-      return time_us >= overdue_us.value_or(end_us - threshold::certificate_us);
+    const auto is_overdue = [time_us](std::optional<std::int64_t> overdue_us) {
+      return overdue_us && time_us >= *overdue_us;
     };
-    const bool is_own_overdue = is_overdue(*report.cert_expires_us, report.cert_overdue_us);
-    const bool is_ca = report.ca_expires_us &&
-                       is_overdue(*report.ca_expires_us, report.ca_overdue_us) &&
+    const bool is_own_overdue = is_overdue(report.cert_overdue_us);
+    const bool is_ca = report.ca_expires_us && is_overdue(report.ca_overdue_us) &&
                        (!is_own_overdue || *report.ca_expires_us <= *report.cert_expires_us);
     if (!is_own_overdue && !is_ca) {
       return;
@@ -1428,22 +1427,12 @@ class RuleEvaluation {
     return true;
   }
 
-  // Releases write the same duration differently, for example as "2s500ms" and "2.5s".
-  static std::string normalize_setting(const std::string& value) {
-    const auto parsed = parse_duration(value);
-    const auto* duration = std::get_if<std::chrono::nanoseconds>(&parsed);
-    if (duration == nullptr) {
-      return value;
-    }
-    return format_duration(std::chrono::duration_cast<Duration>(*duration));
-  }
-
   void check_settings() {
     std::map<std::string, MembersByValue> settings;
     for (const auto& [id, report] : current_) {
       std::istringstream text(report->settings);
       for (std::string name, value; std::getline(text >> std::ws, name, '=') >> value;) {
-        settings[name][normalize_setting(value)].insert(id);
+        settings[name][value].insert(id);
       }
     }
     for (const auto& [name, values] : settings) {

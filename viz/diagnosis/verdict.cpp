@@ -34,10 +34,10 @@ bool holds_up_writes(const MemberReport& leader) {
          state == ServiceState::awaiting_voters || state == ServiceState::backlog;
 }
 
-// The service state also covers the disks of the quorum, but the previous release does not send it.
+// The leader's service state also covers the disks of the quorum.
 bool rejects_writes(const MemberReport& leader) {
   return !leader.alarm.empty() || leader.service.has(ServiceState::corrupt_alarm) ||
-         leader.service.has(ServiceState::disk_full) || leader.disk_full;
+         leader.service.has(ServiceState::disk_full);
 }
 
 // Returns a sentence such as "a and b are down."

@@ -387,7 +387,7 @@ class RandomFlips(DamageTest):
             now = report(member)
             if (scrubbed_at := now["time_us"] - now["scrubbed_age_us"]) > 1e6 * flipped_at:
                 scrubs.add(scrubbed_at)
-            return now.get("repairs", 0) > before or (len(scrubs) >= 3 and not now.get("condition"))
+            return now.get("repairs", 0) > before or (len(scrubs) >= 3 and "degraded" not in now["service_states"])
         self.wait_for(member, "a repair or a clean scrub", lambda: is_over() and member.is_ready())
         now = report(member)
         return [(now["time_us"] - now[age]) / 1e6 - flipped_at

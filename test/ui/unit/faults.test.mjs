@@ -39,12 +39,12 @@ test("a fault reported by both the node and the injector appears once, with node
 test("a node whose port refuses connections is silent until its next event", () => {
   const model = new ClusterModel(new EntryTree());
   const aliveOf = () => stateOf(model, null).nodes["n2"].alive;
-  const conn = (n, error) => event(n, { node: "n1", type: "peer.conn",
-    d: { peer: "n2", state: "unreachable", error } });
-  [start(0, "n1", "a"), start(1, "n2", "b"), conn(2, "b:12000: timed out")].forEach((one) =>
+  const conn = (n, code) => event(n, { node: "n1", type: "peer.conn",
+    d: { peer: "n2", state: "unreachable", error_code: code } });
+  [start(0, "n1", "a"), start(1, "n2", "b"), conn(2, "unreachable")].forEach((one) =>
     model.apply(one));
   assert.equal(aliveOf(), "up");
-  model.apply(conn(3, "b:12000: Connection refused"));
+  model.apply(conn(3, "refused"));
   assert.equal(aliveOf(), "silent");
   model.apply(start(4, "n2", "b"));
   assert.equal(aliveOf(), "up");

@@ -164,11 +164,14 @@ TEST_CASE_FIXTURE(ThreeReports,
 
 TEST_CASE_FIXTURE(ThreeReports, "a certificate problem is not blamed on the network") {
   c.cert_expires_us = c.time_us + 31 * 86'400 * one_second;
+  c.cert_overdue_us = c.time_us + 86'400 * one_second;
   CHECK(causes() == "");
   c.ca_expires_us = c.time_us + 3 * 86'400 * one_second;
+  c.ca_overdue_us = c.time_us;
   CHECK(worst().explanation == "The CA certificate of c expires in 3 days.");
   silence_c(5);
   c.cert_expires_us = c.time_us;
+  c.cert_overdue_us = c.time_us;
   CHECK(causes() == "peer-certificate c");
   c.cert_expires_us.reset();
   for (health::PeerMetrics& peer : c.peers) {
@@ -209,9 +212,9 @@ TEST_CASE_FIXTURE(ThreeReports, "lag, churn and skew are found, also with a cloc
   CHECK(causes_of(monitor.live_findings(a.time_us)) == causes());
 }
 
-TEST_CASE_FIXTURE(ThreeReports, "two notations of one duration are the same setting") {
-  a.settings = "election-timeout=2s500ms";
-  b.settings = "election-timeout=2.5s";
+TEST_CASE_FIXTURE(ThreeReports, "a setting that differs between members is a finding") {
+  a.settings = "election-timeout=2.5s";
+  b.settings = a.settings;
   c.settings = b.settings;
   CHECK(causes().empty());
   c.settings = "election-timeout=2s";
@@ -265,6 +268,7 @@ TEST_CASE_FIXTURE(ThreeReports, "short-lived certificates are a finding only whe
 
 TEST_CASE_FIXTURE(ThreeReports, "a certificate expires even if no further report arrives") {
   a.cert_expires_us = a.time_us + 5 * one_second;
+  a.cert_overdue_us = a.time_us;
   advance(1);
   CHECK(monitor.live_findings(a.time_us).at(0).severity == Severity::warning);
   CHECK(monitor.live_findings(a.time_us + 10 * one_second).at(0).severity == Severity::critical);
@@ -385,16 +389,14 @@ TEST_CASE("public reports show a lost quorum unless a member may have a leader")
   CHECK_FALSE(health::report_in_health(R"({"health":"true"})", "a", 0));
 }
 
-TEST_CASE_FIXTURE(ThreeReports, "the service survives encoding, also for the previous release") {
+TEST_CASE_FIXTURE(ThreeReports, "the service survives encoding") {
   using enum ServiceState;
   for (const Service service : {Service{},
                                 Service{excluded, recovering},
                                 Service{joining, recovering},
                                 Service{outside, degraded, corrupt_alarm}}) {
     a.service = service;
-    boost::json::object encoded = boost::json::parse(health::encode_report(a)).as_object();
-    CHECK(health::parse_report(encoded).value().service == service);
-    encoded.erase("service_states");
+    const boost::json::object encoded = boost::json::parse(health::encode_report(a)).as_object();
     CHECK(health::parse_report(encoded).value().service == service);
   }
 }

@@ -73,9 +73,7 @@ TEST_CASE("a killed node is shown as down as soon as its peers report refused co
   for (const char* node : {"node1", "node2"}) {
     cluster.emit(node, "peer.conn", R"("peer":"node0","state":"down")");
     cluster.emit(
-        node,
-        "peer.conn",
-        R"("peer":"node0","state":"unreachable","error":"10.0.0.1:12000: Connection refused")");
+        node, "peer.conn", R"("peer":"node0","state":"unreachable","error_code":"refused")");
   }
   CHECK(cluster.title().starts_with("node0 is down."));
   const auto state = parse(cluster.event_log.health_json_at(cluster.now_us)).as_object();

@@ -76,14 +76,12 @@ TEST_CASE("Node events are converted to the corresponding observations") {
   CHECK(parse_body<RoleChanged>("role.change", R"("to":"follower","why":"quorum-lost")").reason ==
         RoleChanged::Reason::quorum_lost);
   const auto connection = parse_body<Connection>(
-      "peer.conn",
-      R"("peer":"node0","state":"unreachable","error":"127.0.0.1:12000: Connection refused")");
+      "peer.conn", R"("peer":"node0","state":"unreachable","error_code":"refused")");
   CHECK_FALSE(connection.up);
   CHECK(connection.loss == Connection::Loss::refused);
   CHECK(parse_body<Exited>("node.stop", R"("reason":"asked")").reason == Exited::Reason::requested);
   CHECK(parse_body<Exited>("node.stop", R"("reason":"reload")").request == Exited::Request::reload);
   CHECK(parse_body<Fault>("log", R"("code":"damaged")").kind == "damage");
-  CHECK(parse_body<Fault>("log", R"("msg":"found damaged data")").kind == "damage");
   CHECK(parse_body<LogTruncated>("log.truncate", R"("from":15,"old_last":17)").count == 3);
   CHECK(parse_body<EventGap>("trace.gap", R"("from":10,"to":121,"why":"queue")").events == 112);
   CHECK(parse_body<MembershipChanged>(

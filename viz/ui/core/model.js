@@ -247,10 +247,7 @@ export class ClusterModel {
         return;
       case "peer.conn": {
         const peer = this.nodes.get(asString(d["peer"]));
-        // Release 75998533 sends only the operating system's message.
-        const isRefused = "error_code" in d ? d["error_code"] === "refused"
-          : /refused/i.test(asString(d["error"]));
-        if (peer && isRefused) peer.gone = true;
+        if (peer && d["error_code"] === "refused") peer.gone = true;
         return;
       }
       case "config.change": return this.#applyConfig(d);
