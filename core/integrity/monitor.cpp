@@ -283,10 +283,9 @@ void Monitor::advance(raft::StepContext& ctx, bool has_alarm) {
   if (is_leading_ && ctx.now.mono >= next_check_) {
     lead(ctx, has_alarm);
   }
-  // A leader with missing values sends no snapshots, and cannot ask members of earlier versions.
-  const bool is_in_the_way = is_leading_ && condition() == Condition::degraded &&
-                             (raft_.configuration().version < raft::ValueRequest::first_version ||
-                              !raft_.peers_awaiting_snapshot().empty());
+  // A leader with missing values sends no snapshots.
+  const bool is_in_the_way =
+      is_leading_ && condition() == Condition::degraded && !raft_.peers_awaiting_snapshot().empty();
   // A disputed leader may be unable to commit its own removal, because it completes no snapshot.
   const bool is_unfit = !may_serve() || (is_disputed() && !raft_.configuration().is_voter(self_));
   if (raft_.is_leader() && (is_unfit || is_in_the_way) && !raft_.is_transferring()) {

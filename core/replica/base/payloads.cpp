@@ -26,7 +26,7 @@ ForwardedResponse read_forwarded_response(ByteReader& in) {
   return forwarded;
 }
 
-// What follows the changes of a chunk. Only version 3 of the peer protocol knows the last one.
+// What follows the changes of a chunk.
 enum class ChunkTrailer : std::uint8_t { none, metadata, state_bytes };
 
 ChunkPayload read_chunk(ByteReader& in) {

@@ -202,13 +202,7 @@ kv::Error DamageHandler::error_for(std::span<const kv::Value> values) const {
   }
   const std::vector<std::string_view> keys = fetcher_.missing_keys(values);
   const std::string names = keys.empty() ? "keys that its log names" : kv::name_keys(keys);
-  std::string advice(is_blocked_ ? blocked_entry_advice : damaged_values_advice);
-  if (raft_.configuration().version < raft::ValueRequest::first_version) {
-    advice =
-        "members of the earlier version cannot supply it, so finish the upgrade first; if the "
-        "error remains, " +
-        advice;
-  }
+  const std::string advice(is_blocked_ ? blocked_entry_advice : damaged_values_advice);
   return {kv::ErrorCode::unavailable,
           "this member has a damaged value for " + names + "; " + advice};
 }

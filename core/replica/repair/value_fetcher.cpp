@@ -38,16 +38,6 @@ std::set<const kv::ValueCell*> unreadable_cells(const std::vector<kv::SharedValu
 
 }  // namespace
 
-bool supports_value_repair(const raft::Raft& raft, const NodeId& peer) {
-  const Member* member = raft.configuration().find(peer);
-  if (member == nullptr) {
-    return false;
-  }
-  const raft::PeerIncarnation* known = raft.find_peer_incarnation(peer, member->storage_id);
-  const std::uint8_t version = known != nullptr ? known->max_version : 0;
-  return std::max(version, raft.configuration().version) >= raft::ValueRequest::first_version;
-}
-
 void ValueFetcher::advance(StepContext& ctx) {
   if (!state_.is_loaded()) {
     return;
@@ -77,13 +67,7 @@ Instant ValueFetcher::deadline() const {
 
 bool ValueFetcher::has_memory() const { return unsaved_bytes_ < restored_bytes_max; }
 
-bool ValueFetcher::is_left_behind() const {
-  const auto cannot_be_asked = [&](const NodeId& voter) {
-    return voter != self_ && !supports_value_repair(raft_, voter);
-  };
-  return peers_applied_ > state_.index() ||
-         std::ranges::any_of(raft_.configuration().voters(), cannot_be_asked);
-}
+bool ValueFetcher::is_left_behind() const { return peers_applied_ > state_.index(); }
 
 std::vector<std::string_view> ValueFetcher::missing_keys(std::span<const kv::Value> values) const {
   std::vector<std::string_view> keys;
@@ -271,7 +255,7 @@ bool ValueFetcher::on_load_ended(StepContext& ctx, const kv::SharedValueLoad& lo
       report(ctx, batch_->values);
     }
     for (const auto& [peer, member] : raft_.configuration().members) {
-      if (peer != self_ && supports_value_repair(raft_, peer)) {
+      if (peer != self_) {
         batch_->silent_peers.insert(peer);
       }
     }

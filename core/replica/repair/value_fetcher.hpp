@@ -28,9 +28,6 @@
 
 namespace graftd::replica {
 
-// Returns true if the member `peer` is known to run a version that has this repair.
-bool supports_value_repair(const raft::Raft& raft, const NodeId& peer);
-
 class ValueFetcher {
  public:
   // The references must outlive this object.

@@ -1,7 +1,6 @@
 #include "core/replica/snapshots/snapshot_sender.hpp"
 
 #include "core/kv/snapshot.hpp"
-#include "core/replica/repair/value_fetcher.hpp"
 #include "core/replica/snapshots/snapshot_manager.hpp"
 
 #include <algorithm>
@@ -247,8 +246,7 @@ void SnapshotSender::send_new_chunk(StepContext& ctx, const NodeId& peer, Transf
       .chunk = transfer.acknowledged + transfer.unacknowledged.size(),
       .position = transfer.metadata.position};
   const std::uint64_t state_bytes = estimate_stored_bytes(state_.store());
-  if (request.chunk == 0 && state_bytes >= announced_bytes_min &&
-      supports_value_repair(raft_, peer)) {
+  if (request.chunk == 0 && state_bytes >= announced_bytes_min) {
     transfer.next.state_bytes = state_bytes;
   }
   set_chunk(request, std::exchange(transfer.next, {}));
