@@ -156,8 +156,6 @@ struct StateCheck {
 
 // Asks any member for values that the sender's disk has lost (core/replica/repair).
 struct ValueRequest {
-  static constexpr std::uint8_t first_version = 3;  // Of the peer protocol.
-
   std::string data{};  // Opaque to Raft.
 };
 
@@ -204,8 +202,9 @@ std::string_view kind_name(const MessageBody& body);
 // connection uses the newest version that both ends support (net/peers/handshake.hpp). A later
 // version may write a new kind of entry only when Configuration::version has reached it.
 constexpr std::uint8_t wire_version = cluster_version_max;
-// The oldest version of the peer protocol and of the log entry format that this build supports.
-constexpr std::uint8_t wire_version_min = 2;
+// The oldest version of the peer protocol that this build supports, which is that of 0.1.0. Its log
+// may still have entries of an older cluster version.
+constexpr std::uint8_t wire_version_min = 3;
 
 // Appends the encoding of `message` to `out`. The stream adds the length and checksum
 // (net/peers/stream.hpp). Integers are LEB128 varints, which keeps heartbeats small. `from` and

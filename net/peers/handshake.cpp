@@ -36,8 +36,7 @@ void read_incarnations(ByteReader& in,
   }
 }
 
-// All fields but the address are reserved. Wire version 2 requires them, with these values in the
-// first two.
+// All fields but the address are reserved. Wire version 3 requires them, but ignores their values.
 void write_address(ByteWriter& out, const Hello& hello) {
   out.varint(1);
   out.text(hello.node.text);
@@ -82,8 +81,7 @@ std::optional<HelloResponse> parse_hello_response(std::string_view bytes) {
   response.storage_id = {reader.fixed64()};
   read_incarnations(reader, response.incarnations, response.your_last_incarnation);
   reader.varint();  // This field is reserved.
-  const bool is_valid = response.max_version >= raft::wire_version_min &&
-                        is_fully_parsed(reader, response.max_version) &&
+  const bool is_valid = is_fully_parsed(reader, response.max_version) &&
                         status <= static_cast<std::uint8_t>(HelloStatus::superseded) &&
                         has_no_control_characters(response.reason) &&
                         response.accepted() == response.reason.empty() &&
@@ -98,6 +96,17 @@ bool is_valid_id(std::string_view id) {
     const auto byte = static_cast<unsigned char>(c);
     return byte < 0x20 || byte == 0x7f;
   });
+}
+
+std::optional<HandshakeError> validate_version(std::uint8_t max_version) {
+  if (max_version >= raft::wire_version_min) {
+    return std::nullopt;
+  }
+  return HandshakeError{fmt::format(
+      "the peer protocol versions {} and {} are incompatible, because one of the two members runs "
+      "a graftd from before 0.1.0; upgrade all members to 0.1.0 before any runs a later version",
+      std::to_string(max_version),
+      std::to_string(raft::wire_version))};
 }
 
 std::string replaced_storage_message(const NodeId& node) {
@@ -157,13 +166,8 @@ std::variant<Hello, HandshakeError> decode_hello(std::string_view bytes) {
   ByteReader reader(bytes.substr(magic.size()));
   Hello hello;
   hello.max_version = reader.byte();
-  if (reader.ok() && hello.max_version < raft::wire_version_min) {
-    return HandshakeError{
-        fmt::format("incompatible peer protocol versions: {} and {} to {}; upgrade the older one "
-                    "through an intermediate version",
-                    std::to_string(hello.max_version),
-                    std::to_string(raft::wire_version_min),
-                    std::to_string(raft::wire_version))};
+  if (const auto rejection = validate_version(hello.max_version); rejection && reader.ok()) {
+    return *rejection;
   }
   hello.cluster.text = reader.text();
   hello.node.text = reader.text();
@@ -193,7 +197,7 @@ void encode_hello_response(const HelloResponse& response, std::string& out) {
   writer.text(response.node.text);
   writer.fixed64(response.storage_id.value);
   write_incarnations(writer, response.incarnations, response.your_last_incarnation);
-  writer.varint(0);  // This field is reserved. Wire version 2 requires the value 0.
+  writer.varint(0);  // This field is reserved.
 }
 
 std::optional<HelloResponse> decode_hello_response(std::string_view bytes) {

@@ -76,6 +76,9 @@ constexpr std::size_t hello_bytes_max = 16384;
 // events: it has 1 to 256 bytes and no control characters.
 bool is_valid_id(std::string_view id);
 
+// Returns an error if `max_version`, a peer's newest protocol version, is too old for this build.
+std::optional<HandshakeError> validate_version(std::uint8_t max_version);
+
 // Returns the first handshake frame that this server sends when it dials the member `to`. The
 // caller fills in Hello::your_last_incarnation.
 Hello make_hello(const raft::Identity& self_identity, const NodeId& to);
@@ -99,8 +102,8 @@ std::variant<Hello, HandshakeError> decode_hello(std::string_view bytes);
 // Appends the encoding of `response` to `out`, without a frame header. It starts with a magic
 // prefix and the sender's newest protocol version. Later versions may only append fields.
 void encode_hello_response(const HelloResponse& response, std::string& out);
-// Decodes the frame payload `bytes` as a HelloResponse. Returns nullopt if it is malformed or comes
-// from a version that is too old. Ignores the extra fields of a newer version.
+// Decodes the frame payload `bytes` as a HelloResponse. Returns nullopt if it is malformed. Ignores
+// the extra fields of a newer version. The caller must call validate_version().
 std::optional<HelloResponse> decode_hello_response(std::string_view bytes);
 
 // Returns true if `storage_id`, the ID of a server's data directory, differs from the one with

@@ -307,6 +307,9 @@ void OutboundLink::on_hello_response(std::string_view payload) {
   if (!identity_error.empty()) {
     return fail(DialError::certificate, identity_error, true);
   }
+  if (const auto rejection = validate_version(response->max_version)) {
+    return fail(DialError::other, rejection->reason, true);
+  }
   if (!response->accepted()) {
     const std::uint64_t attempt = attempt_;
     handlers_.on_hello_response(*response);

@@ -59,10 +59,9 @@ std::optional<Query> decode_query(std::string_view payload) {
     return std::nullopt;
   }
   ByteReader reader(payload.substr(query_prefix.size()));
-  const std::uint8_t version = reader.byte();
+  reader.byte();  // The version. The handshake rejects one that is too old, and can say why.
   Query query{.sender = {std::string(reader.text())}, .body = std::string(reader.text())};
-  const bool is_valid =
-      reader.ok() && version >= raft::wire_version_min && is_valid_id(query.sender.text);
+  const bool is_valid = reader.ok() && is_valid_id(query.sender.text);
   return is_valid ? std::optional(std::move(query)) : std::nullopt;
 }
 

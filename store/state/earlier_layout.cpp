@@ -1,6 +1,6 @@
 #include "store/state/earlier_layout.hpp"
 
-#include "core/raft/message.hpp"
+#include "core/configuration.hpp"
 #include "store/database_file.hpp"
 #include "store/log/files.hpp"
 #include "store/state/recovery.hpp"
@@ -13,8 +13,11 @@ namespace graftd::store::state {
 
 namespace {
 
+// The cluster version of the oldest frozen format.
+constexpr std::uint8_t cluster_version_min = 2;
+
 bool has_earlier_version(const Configuration& configuration) {
-  return !configuration.members.empty() && configuration.version < raft::wire_version_min;
+  return !configuration.members.empty() && configuration.version < cluster_version_min;
 }
 
 bool has_earlier_log(DataDirectory& directory) {

@@ -230,7 +230,7 @@ NOT_REMEDIES = {
         "cmd/etcd/settings.cpp", "cmd/etcd: remove these flags", "cmd/etcd: remove the variable",
         "cmd/node: can impersonate this node", "cmd/node: from -listen-client", "cmd/node: -insecure accepts",
         "cmd/node/preflight/preflight.cpp: replace the file", "net/grpc: the Origin header"],
-    "The advice needs the binary of an earlier commit, with which the suite `upgrade` follows it.": [
+    "The export needs the binary of an earlier commit. formats_test.py restores a file that this commit wrote.": [
         "store/data_directory.cpp: from before commit 75998533"],
     "A test tool speaks of its own faults and keys.": [
         "cmd/chaos/", "cmd/client/bench.cpp", "net/rest/chaos.cpp"],

@@ -7,7 +7,7 @@ Without it, the test is a rolling restart of this version, which keeps the test 
 import json
 import os
 import pathlib
-import subprocess
+import socket
 import tarfile
 import threading
 import time
@@ -15,7 +15,8 @@ import unittest
 
 import pytest
 
-from harness import REPOSITORY, Cluster, Connection, graftd, request, run_graftd, wait_until
+from harness import REPOSITORY, Cluster, Connection, graftd, request, wait_until
+from harness.peer_frames import encode_string, frame, hello_frame
 from harness.sabotage import flip_in_files
 
 PREVIOUS_RELEASE = os.environ.get("GRAFTD_BEFORE") or graftd()
@@ -105,7 +106,7 @@ class UpgradeTest(unittest.TestCase):
             cluster.start()
             with Writers(cluster) as writers:
                 time.sleep(1)
-                # The last upgrade raises the cluster version, after which there is no way back.
+                # The last upgrade may raise the cluster version, after which there is no way back.
                 self.rolling_restart(cluster, cluster.nodes[:2], graftd())
                 if PREVIOUS_RELEASE != graftd():
                     self.rolling_restart(cluster, cluster.nodes[:2], PREVIOUS_RELEASE)
@@ -145,34 +146,75 @@ class MixedCluster(unittest.TestCase):
     def test_a_damaged_value_is_repaired_during_an_upgrade(self):
         with Cluster(flags=FREQUENT_SNAPSHOTS) as cluster:
             cluster.expects_damage = True
-            first, second, old = cluster.nodes
+            new, old, other = cluster.nodes
             for node in cluster.nodes:
                 node.program = PREVIOUS_RELEASE
             cluster.start()
-            self.assertEqual(first.put("k", self.VALUE).status, 200)
-            self.upgrade(first)
-            self.damage(first)
-            first.wait_log("no member has supplied them")
-            self.assertEqual(first.put("other", "v").status, 200)
-            self.upgrade(second)
-            self.assert_repaired(first)
-            self.damage(old)
-            self.assert_repaired(old)
-            self.assertNotRegex(old.log(), "malformed|invalid")
+            self.assertEqual(new.put("k", self.VALUE).status, 200)
+            self.upgrade(new)
+            other.terminate()  # Only the other version can then supply the value.
+            cluster.wait_leader()
+            for node in (new, old):
+                self.damage(node)
+                self.assert_repaired(node)
+                self.assertNotRegex(node.log(), "malformed|invalid")
 
-
-@unittest.skipIf(PREVIOUS_RELEASE == graftd(), "needs GRAFTD_BEFORE")
-class RefusedFormat(unittest.TestCase):
-    def test_the_advice_to_export_with_commit_75998533_keeps_the_data(self):
-        with Cluster(1, secure=True) as cluster:
-            node = cluster.nodes[0]
-            old = os.path.join(cluster.directory, "old")
-            backup = os.path.join(cluster.directory, "backup")
-            with tarfile.open(os.path.join(REPOSITORY, "test/fixtures/formats/refused/node0.tar.xz")) as archive:
-                archive.extractall(old)
-            subprocess.run([PREVIOUS_RELEASE, "export", os.path.join(old, node.id), backup], check=True,
-                           stdout=subprocess.DEVNULL)
-            run_graftd("restore", "-id", node.id, backup, node.directory).check_returncode()
+    def test_a_cluster_that_began_with_the_oldest_format_is_upgraded(self):
+        with Cluster(secure=True) as cluster:
+            with tarfile.open(os.path.join(REPOSITORY, "test/fixtures/formats/2/node0.tar.xz")) as archive:
+                archive.extractall(cluster.directory)
+            for node in cluster.nodes:
+                node.program = PREVIOUS_RELEASE
             cluster.start()
-            for prefix in ("snapshot", "log"):
-                self.assertEqual(node.get(f"{prefix}/a").json(), {f"{prefix}/a": "2"})
+            for node in cluster.nodes:
+                self.upgrade(node)
+                self.assertEqual(node.put(node.id, "v").status, 200)
+            for node in cluster.nodes:
+                for key, value in (("snapshot/a", "2"), ("log/a", "2"), *((each.id, "v") for each in cluster.nodes)):
+                    self.assertEqual(node.get(key).json(), {key: value})
+
+
+class SkippedRelease(unittest.TestCase):
+    """Plays a peer from before 0.1.0, whose frames differ from today's only in their version."""
+
+    MAGIC = b"graftd peer "
+    VERSION = bytes([2])
+    ADVICE = "upgrade all members to 0.1.0"
+
+    @staticmethod
+    def response_of(node, first_frame):
+        with socket.create_connection(("127.0.0.1", node.raft_port), 5) as connection:
+            connection.sendall(first_frame)
+            return connection.recv(9999)
+
+    def test_a_peer_that_dials_is_told_to_upgrade(self):
+        with Cluster(1) as cluster:
+            node = cluster.start().wait_leader()
+            cluster_id = node.status()["cluster"]
+            # A new node sends no handshake until it has a response to its query, whose 13 bytes may all be zero.
+            query = frame(b"graftd query\n" + self.VERSION + encode_string("joker") + encode_string("\0" * 13))
+            self.assertIn(cluster_id.encode(), self.response_of(node, query))
+            self.assertNotIn(self.MAGIC, self.response_of(node, query))
+            hello = hello_frame(cluster_id, node.id, version=self.VERSION)
+            self.assertIn(self.ADVICE.encode(), self.response_of(node, hello))
+
+    def test_a_member_that_dials_such_a_peer_says_how_to_upgrade(self):
+        with Cluster() as cluster:
+            leader = cluster.start().wait_leader()
+            old = next(node for node in cluster.nodes if node is not leader)
+            status = old.status()
+            old.kill()
+            acceptance = frame(self.MAGIC + self.VERSION + b"\0\0" + encode_string(status["cluster"]) +
+                               encode_string(old.id) + int(status["storage_id"], 16).to_bytes(8, "little") + b"\0\0\0")
+
+            def has_logged_the_advice():
+                with listener.accept()[0] as connection:
+                    connection.settimeout(5)
+                    connection.recv(9999)
+                    connection.sendall(acceptance)
+                    connection.recv(9999)
+                return self.ADVICE in leader.log()
+
+            with socket.create_server(("127.0.0.1", old.raft_port)) as listener:
+                listener.settimeout(10)
+                wait_until("the advice in the leader's log", has_logged_the_advice)

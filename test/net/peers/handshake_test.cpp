@@ -94,11 +94,10 @@ TEST_CASE("extra fields in a handshake from a newer version are ignored") {
 TEST_CASE("a hello with too old a version is rejected with a message that names both versions") {
   std::string bytes;
   encode_hello(make_hello(node1, {"node0"}), bytes);
-  bytes[12] = 1;
+  bytes[12] = 2;
   const auto decoded = decode_hello(bytes);
   REQUIRE(std::holds_alternative<HandshakeError>(decoded));
-  CHECK(std::get<HandshakeError>(decoded).reason.find("versions: 1 and 2 to 3") !=
-        std::string::npos);
+  CHECK(std::get<HandshakeError>(decoded).reason.find("versions 2 and 3") != std::string::npos);
 }
 
 TEST_CASE("a node ID that is empty, too long or contains a line break is malformed") {
