@@ -76,7 +76,7 @@ void Formation::register_etcd_member(const EtcdLog& own,
   }
 }
 
-// Only a node that is in its place runs, so no report of a running node leads to a copy.
+// A running node has its registered name or is in its place, so its report leads to no other host.
 void Formation::learn_addresses(const View& view, const Reports& reports) {
   update_registration(view, view.configuration, view.configuration_index, view.is_committed);
   for (const Report& other : reports) {
@@ -132,6 +132,21 @@ void Formation::on_query(const View& view, const Query& query) {
   }
 }
 
+// DNS may lead to a member's previous IP address for a while. The first survey of a start is too
+// short to wait for a distant original, so only the one after Rule::unreached counts as the probe.
+bool Formation::has_unclaimed_name(const View& view, const Reports& reports) const {
+  const bool has_name =
+      is_registered(settings_.peer_address) && !has_ip_literal(settings_.peer_address);
+  const bool has_probed =
+      last_rule_ == Rule::unreached && surveyed_addresses_ == registration_.addresses;
+  const auto claims_name = [&](const Report& other) {
+    const bool may_have_store =
+        other.stored_cluster == view.cluster || other.stored_cluster.text.empty();
+    return other.node == settings_.name && may_have_store;
+  };
+  return has_name && has_probed && !view.etcd && std::ranges::none_of(reports, claims_name);
+}
+
 // Returns nullopt if the node may take part.
 std::optional<Decision> Formation::check_address(const View& view, const Reports& reports) {
   for (const Report& other : reports) {
@@ -153,7 +168,7 @@ std::optional<Decision> Formation::check_address(const View& view, const Reports
       surveyed_addresses_ == registration_.addresses) {
     return Decision{Rule::move, evidence};
   }
-  if (!is_reached && !registration_.is_alone) {
+  if (!is_reached && !registration_.is_alone && !has_unclaimed_name(view, reports)) {
     return Decision{Rule::unreached, evidence};
   }
   if (may_move && settings_.follows_address && registration_.is_alone) {

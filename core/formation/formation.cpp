@@ -143,7 +143,7 @@ Decision Formation::decide(Instant now, const View& view, const std::vector<Repo
                 : decision.action() == Action::run || decision.action() == Action::join ||
                       decision.action() == Action::repair;
   if (takes_part) {
-    decision = check_address(view, reports).value_or(decision);
+    decision = check_address(view, all_reports).value_or(decision);
   }
   decision = confirm(now, decision);
   check_invariants(view, decision);

@@ -43,7 +43,8 @@
 // A copy of a directory has all that the original has, except its place in the network. A member of
 // a cluster of several therefore takes part only once it has been *reached* at the peer address
 // that the cluster has registered, by itself or by a peer, or once the operator says that it has
-// moved.
+// moved. As on etcd, a member that is configured with its registered DNS name need not be reached.
+// It probes that name once, and takes part unless another process answers there as this member.
 //
 // A member with a damaged log changes nothing until a leader and a quorum of the other voters have
 // answered, which shows that the cluster has every committed entry without this member.
@@ -200,6 +201,7 @@ class Formation {
                             const std::map<std::uint64_t, UnstartedMember>& members);
   void learn_addresses(const View& view, const Reports& reports);
   std::vector<Endpoint> own_endpoints();
+  bool has_unclaimed_name(const View& view, const Reports& reports) const;
   std::optional<Decision> check_address(const View& view, const Reports& reports);
   bool is_registered(const std::string& address) const;
   bool prefers_name() const;

@@ -2,6 +2,7 @@
 
 #include "cmd/cli/system_info.hpp"
 #include "cmd/node/cluster/startup_error.hpp"
+#include "cmd/node/options/addresses.hpp"
 
 #include <fmt/core.h>
 
@@ -13,13 +14,6 @@ namespace graftd::node {
 
 namespace {
 
-bool is_own_host(const std::string& host, const Options& options) {
-  const std::string hostname = cli::host_name();
-  return host == options.http_advertised.host || host == hostname ||
-         host.starts_with(hostname + ".") || host == options.id.text ||
-         host.starts_with(options.id.text + ".");
-}
-
 // One machine may run several of the nodes in -peers on the same port. Any local address therefore
 // counts as this node's only if the node listens on all interfaces or if no entry matches by name.
 std::vector<HostPort> find_own_entries(const Options& options) {
@@ -27,7 +21,7 @@ std::vector<HostPort> find_own_entries(const Options& options) {
     std::vector<HostPort> own;
     std::ranges::copy_if(options.peers, std::back_inserter(own), [&](const HostPort& peer) {
       return peer.port == options.http_advertised.port &&
-             (is_own_host(peer.host, options) ||
+             (is_own_host(peer.host, options.http_advertised, options.id) ||
               (accepts_local_addresses && cli::is_local_address(peer.host)));
     });
     return own;

@@ -9,6 +9,8 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <optional>
+#include <set>
 #include <string_view>
 #include <variant>
 
@@ -17,12 +19,28 @@ namespace {
 
 bool is_unspecified(const std::string& host) { return host == "0.0.0.0" || host == "::"; }
 
-// Returns the host to advertise to peers if -raddr names none. On a machine with several addresses,
-// prefers the source address of the route to the first -join address, because the first local
-// address may be the same on every machine (Vagrant's 10.0.2.15).
-std::string choose_advertised_host(Options& options) {
+// Returns the DNS name by which -peers lists the node with the client address `client`, if any.
+std::optional<std::string> find_own_name(const HostPort& client, const Options& options) {
+  std::set<std::string> names;
+  for (const HostPort& peer : options.peers) {
+    if (peer.port == client.port && !cli::is_ip_address(peer.host) &&
+        is_own_host(peer.host, client, options.id)) {
+      names.insert(peer.host);
+    }
+  }
+  return names.size() == 1 ? std::optional(*names.begin()) : std::nullopt;
+}
+
+// Returns the host to advertise to peers if -raddr names none. A name is best, because it outlasts
+// the machine's IP address. On a machine with several addresses, prefers the source address of the
+// route to the first -join address, because the first local address may be the same on every
+// machine (Vagrant's 10.0.2.15).
+std::string choose_advertised_host(const HostPort& client, Options& options) {
   if (options.loopback_only) {
     return cli::loopback_address;
+  }
+  if (const std::optional<std::string> name = find_own_name(client, options)) {
+    return *name;
   }
   const std::vector<std::string> local_addresses = cli::reachable_addresses();
   if (local_addresses.empty()) {
@@ -121,7 +139,9 @@ HostPort first_fixed_address(std::string_view flag,
   return found->address;
 }
 
-void set_advertised_peer_address(const std::string& raddr, Options& options) {
+void set_advertised_peer_address(const std::string& raddr,
+                                 const HostPort& client,
+                                 Options& options) {
   HostPort& advertised = options.raft_advertised;
   advertised = raddr.empty()
                    ? first_fixed_address("-raddr", options.raft_listen, {"", raft_port_default})
@@ -133,7 +153,7 @@ void set_advertised_peer_address(const std::string& raddr, Options& options) {
                     raddr));
   }
   if (advertised.host.empty() || is_unspecified(advertised.host)) {
-    advertised.host = choose_advertised_host(options);
+    advertised.host = choose_advertised_host(client, options);
   }
 }
 
@@ -148,7 +168,7 @@ void set_addresses(const AddressFlags& flags, Options& options) {
           ? first_fixed_address(
                 "-haddr", options.http_listen, {default_listen_host, http_port_default})
           : cli::parse_address_flag("-haddr", flags.haddr, http_port_default, default_listen_host);
-  set_advertised_peer_address(flags.raddr, options);
+  set_advertised_peer_address(flags.raddr, client, options);
   const HostPort& peer = options.raft_advertised;
   if (options.loopback_only) {
     cli::require_loopback("-haddr", client);
@@ -168,6 +188,12 @@ void set_addresses(const AddressFlags& flags, Options& options) {
         "-haddr and -raddr both use port {}; the client and peer addresses need different ports",
         peer.port));
   }
+}
+
+bool is_own_host(const std::string& host, const HostPort& client, const NodeId& id) {
+  const std::string hostname = cli::host_name();
+  return host == client.host || host == hostname || host.starts_with(hostname + ".") ||
+         host == id.text || host.starts_with(id.text + ".");
 }
 
 std::string format_listen_addresses(const std::vector<net::ListenAddress>& addresses) {

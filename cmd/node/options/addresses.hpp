@@ -25,11 +25,15 @@ struct AddressFlags {
   std::string listen_metrics;
 };
 
-// Sets the listen and advertised addresses in `options`. Reads `loopback_only`, `insecure`, `join`
-// and `peers`, which must already be set, and may append to `warnings`. Throws cli::UsageError if
-// an address is invalid, if the client and peer addresses use the same port, or if an address would
-// accept remote connections without TLS although `insecure` is not set.
+// Sets the listen and advertised addresses in `options`. Reads `id`, `loopback_only`, `insecure`,
+// `join` and `peers`, which must already be set, and may append to `warnings`. Throws
+// cli::UsageError if an address is invalid, if the client and peer addresses use the same port, or
+// if an address would accept remote connections without TLS although `insecure` is not set.
 void set_addresses(const AddressFlags& flags, Options& options);
+
+// Returns true if `host`, from -peers, names the node `id` with the client address `client`. That
+// includes the node's ID and the machine's host name, with any domain. Does not resolve names.
+bool is_own_host(const std::string& host, const HostPort& client, const NodeId& id);
 
 // Returns the addresses separated by commas.
 std::string format_listen_addresses(const std::vector<net::ListenAddress>& addresses);

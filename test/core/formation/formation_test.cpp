@@ -141,6 +141,42 @@ TEST_CASE("a name replaces a registered IP address only after a peer has reached
   CHECK(formation.is_moving(self));
 }
 
+TEST_CASE("a member with its registered name takes part unless another process answers as it") {
+  const View view{
+      .cluster = {"c"},
+      .storage_id = {1},
+      .configuration = {.members = {{{"a"}, {.raft_address = "a:2380", .storage_id = {1}}},
+                                    {{"b"}, {.raft_address = "b:2380", .storage_id = {2}}}}},
+      .has_data = true};
+  Settings settings = settings_of("a", "ab");
+  settings.listen_addresses = {"10.0.0.9:2380"};
+  Formation formation(settings, {});
+  const auto probe = [&](const std::vector<Report>& reports) {
+    formation.begin_survey({}, view);
+    return formation.decide({}, view, reports).rule;
+  };
+  REQUIRE(probe({}) == Rule::unreached);  // The first survey is too short to count.
+  Report answer{.node = {"a"}, .endpoint = {"a:2380"}};
+  SUBCASE("nobody answers") { CHECK(probe({}) == Rule::run); }
+  SUBCASE("another member has the old IP address") {
+    answer.node = {"b"};
+    answer.stored_cluster = view.cluster;
+    CHECK(probe({answer}) == Rule::run);
+  }
+  SUBCASE("a namesake in another cluster has it") {
+    answer.stored_cluster = {"other"};
+    CHECK(probe({answer}) == Rule::run);
+  }
+  SUBCASE("the original is starting, and then runs") {
+    CHECK(probe({answer}) == Rule::unreached);
+    answer.stored_cluster = view.cluster;
+    CHECK(probe({answer}) == Rule::unreached);
+    answer.cluster = view.cluster;
+    answer.storage_id = view.storage_id;
+    CHECK(probe({answer}) == Rule::clone);
+  }
+}
+
 TEST_CASE("a member moves again if its move was overwritten by another configuration") {
   const auto registered_at = [](const std::string& address) {
     return Configuration{.members = {{{"a"}, {.raft_address = address, .storage_id = {1}}},

@@ -2,13 +2,14 @@
 
 import itertools
 import os
+import pathlib
 import random
 import shutil
 import signal
 import socket
 import unittest
 
-from harness import Cluster, Node, Ports, http_addresses, run_graftd, wait_until
+from harness import Cluster, Node, Ports, http_addresses, in_own_network, run_graftd, wait_until
 from harness.peer_frames import hello_frame
 
 # For a longer run: GRAFTD_RESTARTS=100 pytest -k identity
@@ -90,6 +91,57 @@ class AddressChanges(unittest.TestCase):
             ports = [(node.raft_port, node.http_port) for node in nodes]
             for node, (raft, http) in zip(nodes, ports[1:] + ports[:1]):
                 node.raft_port, node.http_port = raft, http
+
+
+class Names(unittest.TestCase):
+    """The members have the settings of the deployment guide. A private hosts file stands for DNS."""
+
+    def form(self):
+        self.cluster = self.enterContext(Cluster(3, flags=["-insecure"]))
+        self.hosts = pathlib.Path(self.cluster.directory, "hosts")
+        self.hosts.write_text("127.0.0.1 node0.example node1.example node2.example\n")
+        self.peers = ",".join(f"{node.id}.example:{node.http_port}" for node in self.cluster.nodes)
+        for node in self.cluster.nodes:
+            self.start(node)
+        self.cluster.wait_voters(3)
+        return self.cluster.nodes
+
+    def start(self, node, listen_host=""):
+        """With `listen_host`, the node advertises its name, but listens only there."""
+        node.raft_host = f"{node.id}.example" if listen_host else ""
+        flags = ["-listen-peer", f"{listen_host}:{node.raft_port}"] if listen_host else []
+        node.wrapper = ["unshare", "--mount", "sh", "-c", 'mount --bind "$0" /etc/hosts && exec "$@"', self.hosts]
+        return node.start("-peers", self.peers, *flags)
+
+    @in_own_network
+    def test_new_members_register_the_names_in_their_peer_list(self):
+        nodes = self.form()
+        self.assertEqual(registered(nodes[0]), {node.id: f"{node.id}.example:{node.raft_port}" for node in nodes})
+
+    @in_own_network
+    def test_writes_resume_before_dns_leads_to_the_restarted_members(self):
+        unmoved, *moved = self.form()
+        for node in moved:
+            node.kill()
+        for node in moved:
+            self.start(node, "127.0.0.2")
+        wait_until("a write", lambda: unmoved.put("k", "v").status == 200)
+
+    @in_own_network
+    def test_a_copy_with_the_same_name_exits_while_the_original_answers(self):
+        original = self.form()[2]
+        original.kill()
+        copy = Node(self.cluster, 2)
+        copy.directory = shutil.copytree(original.directory, original.directory + "-copy")
+        copy.log_path = lambda kind: f"{copy.directory}.{kind}"
+        copy.raft_port = original.raft_port
+        self.addCleanup(lambda: copy.alive() and copy.kill())
+        self.start(original, "127.0.0.1")
+        wait_until("the original", original.status)
+        self.peers = self.peers.replace(str(original.http_port), str(copy.http_port))
+        self.assertEqual(self.start(copy, "127.0.0.2").process.wait(15), 4)
+        self.assertIn("is a copy of the directory of node2", copy.stderr())
+        self.assertTrue(original.alive())
 
 
 class RolledBackDisks(unittest.TestCase):

@@ -20,9 +20,9 @@ std::string peer_url(const std::string& host) { return "http://" + host + ":2380
 }  // namespace
 
 Operator::Operator(World& world, Style chosen_style, std::size_t size)
-    : style(chosen_style), world_(world) {
+    : style(chosen_style), uses_names(world.rng.chance(500'000)), world_(world) {
   for (std::size_t i = 0; i < size; ++i) {
-    hosts.push_back(fmt::format("m{}", i));
+    hosts.push_back((uses_names ? "m" : "10.0.0.") + std::to_string(i));
   }
   for (const std::string& host : hosts) {
     members.push_back(&world.add_machine(host, make_settings(host, hosts)));

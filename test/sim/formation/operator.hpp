@@ -41,6 +41,7 @@ class Operator {
   Machine* leader() const;
 
   const Style style;
+  const bool uses_names;  // Otherwise, the hosts are IP addresses.
   std::vector<std::string> hosts;
   std::vector<Machine*> members;
 

@@ -41,6 +41,7 @@ class Episodes {
                                      &Episodes::restore_cold_copies,
                                      &Episodes::diverge,
                                      &Episodes::start_clone,
+                                     &Episodes::restart_with_cached_dns,
                                      &Episodes::start_copies,
                                      &Episodes::start_copies,
                                      &Episodes::force_lagging_survivor,
@@ -296,7 +297,7 @@ class Episodes {
   void restore() {
     const bool names_members = operator_.style == Style::initial_cluster && rng_.chance(600'000);
     const std::vector<UnstartedMember> backup_members =
-        names_members ? operator_.make_settings("m0", operator_.hosts).members
+        names_members ? operator_.make_settings(operator_.hosts[0], operator_.hosts).members
                       : std::vector<UnstartedMember>();
     const std::uint64_t backup_id = ++last_backup_id_;
     const Machine* skipped = rng_.chance(150'000) ? members_.back() : nullptr;
@@ -317,7 +318,8 @@ class Episodes {
     if (names_members && skipped == nullptr) {
       operator_.settle();
       const std::string host = fmt::format("stranger{}", backup_id);
-      Machine& stranger = world_.add_machine(host, operator_.make_settings(host, {"m0", host}));
+      Machine& stranger =
+          world_.add_machine(host, operator_.make_settings(host, {operator_.hosts[0], host}));
       world_.install(stranger, world_.make_restored_directory(stranger, backup_id, backup_members));
       world_.history.strangers.insert(&stranger);
       world_.start(stranger);
@@ -446,6 +448,9 @@ class Episodes {
         world_.add_machine(fmt::format("clone{}", world_.machines.size()), original.settings);
     clone.settings.force = false;
     if (operator_.style == Style::initial_cluster || rng_.chance(500'000)) {
+      if (rng_.chance(500'000)) {
+        clone.settings.peer_address = original.settings.peer_address;
+      }
       world_.install(clone, world_.copy_directory(original));
       world_.history.copies.insert(&clone);
     } else {
@@ -456,12 +461,36 @@ class Episodes {
     await_exit(clone, "a second process of a member exits");
   }
 
+  // Two members restart at new IP addresses, and their names still lead to the old ones.
+  void restart_with_cached_dns() {
+    if (!operator_.uses_names) {
+      return;
+    }
+    std::vector<Machine*> restarted = shuffled();
+    restarted.resize(2);
+    world_.has_moves = true;
+    for (Machine* machine : restarted) {
+      world_.stop(*machine);
+      machine->is_in_dns = false;
+    }
+    for (Machine* machine : restarted) {
+      world_.start(*machine);
+    }
+    operator_.run_until("members take part before their names lead to them", [&] {
+      return std::ranges::all_of(restarted, &Machine::is_running) && operator_.leader() != nullptr;
+    });
+    for (Machine* machine : restarted) {
+      machine->is_in_dns = true;
+    }
+    world_.has_moves = false;
+  }
+
   // Starts copies of one directory or of all on other hosts, with flags for those or unchanged
-  // ones.
+  // ones. With an unchanged name, a copy would take the place of an original that is down.
   std::vector<Machine*> make_copies() {
     std::vector<Machine*> copies = shuffled();
     copies.resize(rng_.chance(500'000) ? 1 : copies.size());
-    const bool has_new_flags = rng_.chance(500'000);
+    const bool has_new_flags = operator_.uses_names || rng_.chance(500'000);
     const std::string prefix = fmt::format("copy{}-", world_.machines.size());
     for (Machine*& copy : copies) {
       const Machine& original = *copy;

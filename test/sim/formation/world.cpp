@@ -202,7 +202,7 @@ Machine& World::machine_of(const Node& node) {
 Machine* World::find_reachable(const Machine& from, const std::string& address) {
   for (const auto& machine : machines) {
     if (address.starts_with(machine->host + ":") && machine->partition == from.partition &&
-        (machine->is_running() || machine->is_listening) &&
+        machine->is_in_dns && (machine->is_running() || machine->is_listening) &&
         (machine.get() != &from || from.has_hairpin)) {
       return machine.get();
     }

@@ -51,6 +51,7 @@ struct Machine {
   bool has_exited = false;  // The process ended by `last_rule`.
   int partition = 0;        // Machines reach each other if this is equal.
   Duration load_time{};
+  bool is_in_dns = true;    // If false, nobody can connect to the machine.
   bool has_hairpin = true;  // The machine can connect to its own address.
 
   bool is_up() const { return formation.has_value(); }
