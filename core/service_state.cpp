@@ -65,6 +65,12 @@ constexpr auto table = std::to_array<Row>({
      Health::fails,
      std::nullopt,
      "this server is shutting down; try another endpoint"},
+    {log_unwritable,
+     "log_unwritable",
+     Health::fails,
+     withdrawn,
+     "this member serves no data: it cannot store the entries that the leader commits, because its "
+     "disk is full or its files were deleted; use another member"},
     {blocked,
      "blocked",
      Health::fails,
@@ -199,7 +205,10 @@ Service assess_service(const ServiceFacts& facts) {
   const bool is_leader_lost = facts.leader_contact == LeaderContact::lost;
   // A member that waits for an added voter must let clients remove that voter.
   const bool lacks_only_voters = facts.awaits_voters && facts.has_caught_up;
+  const bool has_no_space = facts.disk_space == DiskSpace::none;
   add_if(facts.is_stopping, stopping);
+  // Without a leader, the member may have the only copy of the data, and must let clients save it.
+  add_if(has_no_space && facts.lacks_committed_entries && !is_leader_lost, log_unwritable);
   add_if(facts.is_entry_blocked, blocked);
   add_if(!facts.has_recovered && is_leader_lost, awaiting_leader);
   add_if(lacks_only_voters, awaiting_voters);
@@ -212,7 +221,7 @@ Service assess_service(const ServiceFacts& facts) {
   add_if(facts.has_nospace_alarm, nospace_alarm);
   add_if(facts.disk_space != DiskSpace::enough, disk_full);
   // A write that waits for space is no sign of a slow device.
-  add_if(facts.is_disk_stalled && facts.disk_space != DiskSpace::none, disk_stalled);
+  add_if(facts.is_disk_stalled && !has_no_space, disk_stalled);
   add_if(facts.sees_duplicate, duplicate_peer);
   return service;
 }

@@ -27,6 +27,7 @@ enum class ServiceState : std::uint8_t {
 
   starting,  // Its store is not open yet.
   stopping,
+  log_unwritable,   // A leader commits entries that this member has no space or no files for.
   blocked,          // The next entry needs a damaged value that no member has supplied.
   awaiting_leader,  // It is recovering, and has had no leader for three election timeouts.
   joining,          // It is on its way to becoming a member or a voter.
@@ -101,6 +102,9 @@ class Service {
   // Returns true if the member has taken itself out of service because of damage.
   bool is_withdrawn() const { return state() <= ServiceState::verifying; }
 
+  // Returns true if the member sends its clients to other members, for damage or another reason.
+  bool refuses_clients() const { return connections() == ConnectionPolicy::refuse; }
+
   // Returns true if gRPC health reports SERVING. As on etcd, that needs no leader.
   bool is_serving() const;
 
@@ -132,6 +136,7 @@ struct ServiceFacts {
   bool has_corrupt_alarm = false;
   bool has_nospace_alarm = false;
   DiskSpace disk_space = DiskSpace::enough;
+  bool lacks_committed_entries = false;  // It follows a leader whose commits are not on its disk.
   bool is_disk_stalled = false;
   bool sees_duplicate = false;
 };

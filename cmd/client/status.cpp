@@ -189,7 +189,7 @@ std::string_view format_problem(const EndpointStatus& node,
     standing = verdict.members.at(node.id);
   }
   if (node.report && node.report->is_public) {
-    return describe(viz::diagnosis::standing_of(node.report->service));
+    standing = viz::diagnosis::standing_of(node.report->service);
   }
   if (node.is_left_out && standing == Standing::unreported) {
     return "left out";

@@ -53,7 +53,7 @@ groups:
       - alert: GraftdOutOfService
         expr: >-
           max without (state) (graftd_service_state{
-          state=~"excluded|reloading|repairing|verifying|blocked|awaiting_leader|awaiting_voters|recovering"}) == 1
+          state=~"excluded|reloading|repairing|verifying|log_unwritable|blocked|awaiting_leader|awaiting_voters|recovering"}) == 1
         for: 5m
         labels: {severity: critical}
         annotations:

@@ -158,10 +158,12 @@ class Replica::Impl {
 
   // Leaving and resuming service.
   ServiceFacts::Membership membership() const;
+  bool lacks_committed_entries() const;
   Service assess(Instant now) const;
   bool must_refuse(Service service, const kv::Request& request) const;
   void update_service(StepContext& ctx);
-  void stop_serving(StepContext& ctx);
+  void restart_recovery();
+  void refuse_pending_requests(StepContext& ctx);
 
   // The route of a request.
   void on_client_request(StepContext& ctx, ClientRequest client_request);
@@ -656,6 +658,9 @@ void Replica::Impl::on_disk_space_change(StepContext& ctx, const DiskSpaceChange
                           .params = {{"space", std::string(name_of(change.space))},
                                      {"free", std::to_string(change.free_bytes)}}});
   }
+  if (service_.has(ServiceState::log_unwritable)) {
+    restart_recovery();  // The clients stay away until the member has caught up.
+  }
   raft_.set_disk_space(ctx, change.space);
 }
 
@@ -743,6 +748,13 @@ ServiceFacts::Membership Replica::Impl::membership() const {
   return self->is_permanent_learner() ? Membership::learner : Membership::future_voter;
 }
 
+// A follower's own commit index stops at a gap in its log, so the leader's counts too.
+bool Replica::Impl::lacks_committed_entries() const {
+  const Index committed =
+      std::max(raft_.commit_index(), raft_.recent_leader_commit().value_or(Index{}));
+  return !raft_.is_leader() && committed > raft_.persisted_index();
+}
+
 Service Replica::Impl::assess(Instant now) const {
   return assess_service(
       {.condition = integrity_.condition(),
@@ -758,6 +770,7 @@ Service Replica::Impl::assess(Instant now) const {
        .has_corrupt_alarm = state_.store().has_corrupt_alarm(),
        .has_nospace_alarm = state_.store().quota().status().alarms.has(kv::AlarmType::no_space),
        .disk_space = raft_.is_leader() ? raft_.quorum_disk_space(now) : raft_.disk_space(),
+       .lacks_committed_entries = lacks_committed_entries(),
        .is_disk_stalled = raft_.is_disk_stalled(now),
        .sees_duplicate = sees_duplicate_});
 }
@@ -768,7 +781,7 @@ kv::Error Replica::Impl::damaged_value_error(std::span<const kv::Value> values) 
 
 // The membership is part of Raft's state, but its changes are authorized by the users in the store.
 bool Replica::Impl::must_refuse(Service service, const kv::Request& request) const {
-  if (!service.is_withdrawn()) {
+  if (!service.refuses_clients()) {
     return false;
   }
   const auto* join = std::get_if<kv::JoinRequest>(&request);
@@ -779,23 +792,30 @@ bool Replica::Impl::must_refuse(Service service, const kv::Request& request) con
 // The entries that a member applies while it recovers are no backlog.
 void Replica::Impl::update_service(StepContext& ctx) {
   if (!integrity_.may_serve() && !service_.is_withdrawn()) {
-    stop_serving(ctx);
+    restart_recovery();
   }
   if (has_recovered_) {
     apply_wait_.update(ctx.now.mono, raft_.commit_index(), state_.index());
   }
+  const Service previous = service_;
   service_ = assess(ctx.now.mono);
+  if (service_ != previous && service_.refuses_clients() && !previous.refuses_clients()) {
+    refuse_pending_requests(ctx);
+  }
 }
 
-void Replica::Impl::stop_serving(StepContext& ctx) {
+void Replica::Impl::restart_recovery() {
   has_recovered_ = false;
   recovery_target_.reset();
   apply_wait_ = {};
+}
+
+void Replica::Impl::refuse_pending_requests(StepContext& ctx) {
   for (const PendingId pending_id : pending_.expired(Instant::max())) {
     if (std::holds_alternative<phase::Watching>(pending_.at(pending_id).phase)) {
       watches_.expire(pending_id, ctx.now.mono);
     }
-    responder_.refuse(ctx, pending_id, assess(ctx.now.mono).state());
+    responder_.refuse(ctx, pending_id, service_.state());
   }
 }
 

@@ -268,7 +268,7 @@ bool Handler::is_endless() const { return method_->is_blocking; }
 void Handler::on_shutdown() {
   if (is_endless()) {
     const Service service = context_->member_service();
-    const ServiceState cause = service.is_withdrawn() ? service.state() : ServiceState::stopping;
+    const ServiceState cause = service.refuses_clients() ? service.state() : ServiceState::stopping;
     finish(to_grpc_status(replica::unavailable_error(cause)));
   }
 }

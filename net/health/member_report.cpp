@@ -389,11 +389,13 @@ std::optional<MemberReport> report_in_health(std::string_view body,
   if (!state) {
     return std::nullopt;
   }
-  return MemberReport{.id = std::move(id),
+  MemberReport report{.id = std::move(id),
                       .time_us = now_us,
-                      .service = {*state},
+                      .service = {*state},  // Release 0.1.0 reports only the first state.
                       .observed_us = now_us,
                       .is_public = true};
+  MetricReader{value->get_object()}("service_states", report.service);
+  return report;
 }
 
 }  // namespace graftd::health

@@ -164,7 +164,9 @@ struct ParameterDoc {
 constexpr std::array query_parameters = {
     ParameterDoc{"timeout", "string", "request timeout, such as 500ms or 2s"},
     ParameterDoc{"entry", "integer", "also return the term and log hash at this log index"},
-    ParameterDoc{"verbose", "boolean", "list all checks; /health adds the field service"},
+    ParameterDoc{"verbose",
+                 "boolean",
+                 "list all checks; /health adds the fields service and service_states"},
     ParameterDoc{"exclude", "string", "skip this check or alarm (repeatable)"},
     ParameterDoc{"serializable", "boolean", "true to check only this node, without a quorum"},
     ParameterDoc{

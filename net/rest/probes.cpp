@@ -44,7 +44,7 @@ struct ProbeState {
   std::array<std::string, check_names.size()> failures{};  // Empty for a check that passed.
   std::string health_reason{};  // Why /health fails, unless the reason is a failed read.
   std::string warning{};
-  ServiceState state = ServiceState::serving;
+  Service service{};
   http::Headers state_headers{};
 };
 
@@ -84,8 +84,8 @@ struct ProbeEffect {
   std::string_view alarm{};
 };
 
-// A member that cannot write stays ready, so that it blocks neither the start of other members nor
-// the reads that it can serve.
+// A member that rejects writes stays ready, so that it blocks neither the start of other members
+// nor the reads that it can serve.
 ProbeEffect effect_of(ServiceState state) {
   using enum ServiceState;
   switch (state) {
@@ -100,6 +100,7 @@ ProbeEffect effect_of(ServiceState state) {
     case recovering:
       return {{serializable_read}};
     case stopping:
+    case log_unwritable:
     case blocked:
     case awaiting_voters:
     case lagging:
@@ -153,7 +154,7 @@ std::string_view health_reason(const ProbeState& probe, Service service) {
 
 // Records the checks that `service` decides. Returns true if a linearizable read has to follow.
 bool check_service(ProbeState& probe, Service service) {
-  probe.state = service.state();
+  probe.service = service;
   for (const ServiceState state : all_service_states()) {
     // For /health, a lagging member passes if it catches up before its read times out.
     if (!service.has(state) || (probe.is_health && state == ServiceState::lagging)) {
@@ -188,7 +189,13 @@ http::Response render_health(const ProbeState& probe) {
   }
   boost::json::object body{{"health", reason.empty() ? "true" : "false"}, {"reason", reason}};
   if (probe.is_verbose) {
-    body["service"] = graftd::name_of(probe.state);
+    body["service"] = graftd::name_of(probe.service.state());
+    boost::json::array& states = body["service_states"].emplace_array();
+    for (const ServiceState state : all_service_states()) {
+      if (state != ServiceState::serving && probe.service.has(state)) {
+        states.emplace_back(graftd::name_of(state));
+      }
+    }
   }
   if (!reason.empty()) {
     return http::json_response(503, net::to_json_text(body));
@@ -247,7 +254,7 @@ void Prober::handle(const Call& call,
                     Service service,
                     const http::Responder& respond) {
   ProbeState probe = select_checks(call);
-  probe.state = service.state();
+  probe.service = service;
   if (loop_stall >= loop_stall_max) {
     probe.failures.fill(fmt::format(
         "this node has made no progress for {} s; restart it and keep its log for a bug report",

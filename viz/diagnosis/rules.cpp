@@ -306,11 +306,12 @@ class RuleEvaluation {
     check_dialing();
     check_round_trips();
     check_quorum();
-    check_public_quorum();
     for (const auto& [id, report] : public_) {
       check_public_damage(*report);
+      check_public_states(*report);
       check_backlog(*report);
     }
+    check_public_quorum();
     for (const auto& [id, report] : current_) {
       check_lag(*report);
     }
@@ -470,7 +471,7 @@ class RuleEvaluation {
                report.id),
            .consequence = "The member hands over its leadership. If a majority is affected, the "
                           "cluster accepts no writes.",
-           .advice = "Check the free inodes (df -i) and the disk quota. If the data directory was "
+           .advice = "Check the free inodes (df -i) and the disk quota. If any of its files were "
                      "deleted or moved, do not stop the member, and follow the hint in its log.",
            .sample = "disk_full=true"});
     } else if (report.disk_full ||
@@ -1111,17 +1112,66 @@ class RuleEvaluation {
                        : "If this lasts, check that all voters run, and read that member's log."});
   }
 
+  // The other rules have more to say about these states, but need a full report.
+  void check_public_states(const MemberReport& report) {
+    struct Row {
+      ServiceState state;
+      CauseCode cause;
+      const char* consequence;
+      const char* advice;
+    };
+
+    constexpr std::array rows = {
+        Row{ServiceState::disk_full,
+            CauseCode::disk_full,
+            "A member with no space at all neither votes nor stores entries.",
+            "Free space on the file system of the data directory, or enlarge it. If it has space, "
+            "do not stop the member, and read its log."},
+        Row{ServiceState::disk_stalled,
+            CauseCode::slow_disk,
+            "The member acknowledges no entries meanwhile.",
+            "Check that machine's disk."},
+        Row{ServiceState::nospace_alarm,
+            CauseCode::quota_exceeded,
+            "Reads, deletes and compactions still work.",
+            "Run this check again with credentials, to see what fills the store."},
+        Row{ServiceState::corrupt_alarm,
+            CauseCode::data_corrupt,
+            "The cluster rejects writes.",
+            "Read the members' logs, which name those that differ."},
+        Row{ServiceState::degraded,
+            CauseCode::data_corrupt,
+            "Requests that need the damaged values fail.",
+            "Read that member's log, which names the keys."}};
+    for (const Row& row : rows) {
+      if (report.service.has(row.state)) {
+        add({.cause = row.cause,
+             .severity = Severity::critical,
+             .members = {report.id},
+             .subject = std::string(name_of(row.state)),
+             .explanation = fmt::format("{} says: {}.", report.id, reason_for(row.state)),
+             .consequence = row.consequence,
+             .advice = row.advice});
+      }
+    }
+  }
+
   // Public reports do not show who votes, or whom a member reaches.
   void check_public_quorum() {
     NameSet members;
     for (const auto& [id, report] : public_) {
-      const ServiceState state = report->service.state();
-      if (state == ServiceState::no_leader || state == ServiceState::awaiting_leader) {
+      // Release 0.1.0 reports only the first state.
+      if (report->service.has(ServiceState::no_leader) ||
+          report->service.has(ServiceState::awaiting_leader)) {
         members.insert(id);
       } else if (report->service.is_serving()) {
         return;  // This member may have a leader.
       }
     }
+    const bool blames_disks = std::ranges::any_of(public_, [](const auto& entry) {
+      const Service service = entry.second->service;
+      return service.has(ServiceState::disk_full) || service.has(ServiceState::disk_stalled);
+    });
     if (current_.empty() && !members.empty()) {
       add({.cause = CauseCode::quorum_lost,
            .severity = Severity::critical,
@@ -1129,7 +1179,8 @@ class RuleEvaluation {
            .explanation =
                fmt::format("Writes to {} fail for lack of a leader.", list_text(members)),
            .consequence = "A leader needs a majority of the voters, and so does a login.",
-           .advice = missing_voters_advice});
+           .advice = blames_disks ? "Fix the disks first, because a voter must store its vote."
+                                  : missing_voters_advice});
     }
   }
 

@@ -63,23 +63,11 @@ void ReadService::serve_confirmed(StepContext& ctx) {
   for (; !confirmed_.empty(); confirmed_.pop_front()) {
     const auto [last_read, index] = confirmed_.front();
     // A read that ran before its index is applied could miss an acknowledged write.
-    const bool is_applied = state_.index() >= index;
-    const bool can_catch_up =
-        index <= raft_.commit_index() || raft_.disk_space() != DiskSpace::none;
-    if (!is_applied && can_catch_up && pending_.has_read_up_to(last_read)) {
+    if (state_.index() < index && pending_.has_read_up_to(last_read)) {
       break;
     }
     for (const PendingId pending_id : pending_.reads(last_read)) {
-      if (is_applied) {
-        serve(ctx, pending_id);
-      } else {
-        responder_.respond(
-            ctx,
-            pending_id,
-            kv::Error{
-                kv::ErrorCode::unavailable,
-                "this member lags behind the leader because its disk is full; try another member"});
-      }
+      serve(ctx, pending_id);
     }
   }
   if (state_.is_loaded() && !state_.store().is_revision_open() &&

@@ -242,6 +242,18 @@ def stopping(scene):
     assert scene.victim.wait_exit() == 0
 
 
+def log_unwritable(scene):
+    """The log's files grow with each write, so the next ones find no space."""
+    disk = scene.enter_context(SmallDisk(scene.victim.directory))
+    scene.start_with_narrow_window()
+    yield
+    disk.fill()
+    for _ in range(10):
+        scene.witness.put(b"missed", LARGE)
+    yield
+    disk.free()
+
+
 def blocked(scene):
     scene.fail_reads()
     scene.start_with_saved_values()

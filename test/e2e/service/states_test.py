@@ -1,5 +1,6 @@
 """Tests that the tables of service states are complete, and one row. compat/service_test.py runs all rows."""
 
+import contextlib
 import re
 import subprocess
 
@@ -8,8 +9,12 @@ import pytest
 from e2e.service.situations import Scene
 from e2e.service.surfaces import check_surfaces
 from e2e.service.table import TABLE, declared_states
-from harness import REPOSITORY, etcdctl_command, etcdctl_output, run_client, wait_until
+from harness import REPOSITORY, SmallDisk, etcdctl_command, etcdctl_output, gateway, run_client, wait_until
 from remedies.deployment import DROP_IN, Deployment
+
+
+def public_states(member):
+    return member.request("GET", "/health?verbose&serializable=true").json().get("service_states", [])
 
 
 @pytest.mark.without_graftd
@@ -33,6 +38,40 @@ def test_etcdctl_avoids_an_excluded_member_whose_probes_say_why():
         for _ in range(15):
             etcdctl_output(scene.cluster.endpoints(), "put", "key", "value")
         check_surfaces(scene.victim, "excluded", row)
+
+
+def test_etcdctl_avoids_a_member_with_a_full_disk_until_it_has_caught_up():
+    row = TABLE["log_unwritable"]
+    with Scene() as scene, contextlib.closing(row.situation(scene)) as steps:
+        next(steps)
+        next(steps)
+        scene.wait_state("log_unwritable")
+        for _ in range(15):
+            etcdctl_output(scene.cluster.endpoints(), "put", "key", "value")
+        check_surfaces(scene.victim, "log_unwritable", row)
+        wait_until("the lag", lambda: "lagging" in public_states(scene.victim))
+        scene.witness.put(b"key", b"latest")
+        scene.cut("in")  # It hears the leader, but cannot ask for the missing entries.
+        next(steps, None)
+        scene.wait_state("recovering")
+        scene.heal()
+        pair, = scene.victim.call("kv/range", key=b"key")["kvs"]
+        assert pair["value"] == gateway.b64(b"latest")
+
+
+def test_status_blames_full_disks_when_no_login_is_possible():
+    with Scene() as scene:
+        disks = [scene.enter_context(SmallDisk(member.directory)) for member in scene.cluster.members]
+        scene.start()
+        etcdctl_output(scene.cluster.endpoints(), "user", "add", "root:password")
+        etcdctl_output(scene.cluster.endpoints(), "auth", "enable")
+        for disk in disks:
+            disk.fill()
+        scene.witness.kill()  # The election needs votes on the disks.
+        wait_until("both states", lambda: all({"no_leader", "disk_full"} <= set(public_states(member))
+                                              for member in (scene.victim, scene.third)))
+        output = run_client("-endpoints", scene.cluster.endpoints(), "--user", "root:password", "status").stdout.decode()
+        assert "critical [disk-full]" in output and "Fix the disks first" in output, output
 
 
 def test_status_advises_on_an_excluded_member_that_does_not_know_its_login():

@@ -65,6 +65,8 @@ TABLE = {row.situation.__name__: row for row in [
         livez=REFUSED, readyz=REFUSED, health=REFUSED, metrics=REFUSED, status=REFUSED, is_final=True,
         why_not_held="The member closes its ports at once, so only a probe that began earlier sees the state. "
                      "The situation checks such a probe."),
+    Row(situations.log_unwritable, Harm.AS_IF_KILLED, "1 .*disk-full", CLOSED, "NOT_SERVING",
+        "grpc 14 .*cannot store the entries", readyz="503 .*cannot store the entries", health="503 .*DISK FULL"),
     Row(situations.blocked, Harm.WHILE_IT_LASTS, "1 .*damaged value", ACCEPTED, "NOT_SERVING",
         "grpc 14 .*damaged value", readyz="503 .*cannot apply", health="503 .*cannot apply"),
     Row(situations.awaiting_leader, Harm.NONE, CUT_OFF, WAITS, "NOT_SERVING", WAITS,
