@@ -60,6 +60,12 @@ kv::Error forbidden_error(const std::string& user, const std::string& action) {
               "{} may not {}; ask an administrator for a role with this permission", user, action)};
 }
 
+kv::Error unknown_users_error() {
+  return {kv::ErrorCode::unavailable,
+          "this member does not know its users yet, because its files were damaged; it answers "
+          "once a leader has brought it up to date"};
+}
+
 // Describes the target of an administrative request for the audit log, because the route alone may
 // not show it. Returns an empty string for other requests.
 std::string describe_admin_action(const kv::Request& request) {
@@ -176,10 +182,17 @@ void AuthContext::authenticate(AuthCallback done, Duration timeout) {
   if (required_source() == AuthSource::cluster) {
     return authorizer_.refresh_state(deadline, std::move(resume));
   }
-  authorizer_.read_header(deadline, [resume](const replica::ClientResponse& response) {
-    const auto* error = std::get_if<kv::Error>(&response.body);
-    resume(error != nullptr ? AuthResult(*error) : std::nullopt);
-  });
+  // The response says why a member is not running yet.
+  authorizer_.read_header(
+      deadline, [&authorizer = authorizer_, resume](const replica::ClientResponse& response) {
+        if (const auto* error = std::get_if<kv::Error>(&response.body)) {
+          resume(*error);
+        } else if (authorizer.current_state().source == AuthSource::none) {
+          resume(unknown_users_error());
+        } else {
+          resume(std::nullopt);
+        }
+      });
 }
 
 void AuthContext::refresh_and_authenticate(AuthCallback done) {

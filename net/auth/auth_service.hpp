@@ -21,7 +21,7 @@ namespace graftd::auth {
 
 // Where a node has its users, roles and tokens from, in the order of a start.
 enum class AuthSource : std::uint8_t {
-  none,     // The node is loading its data, and allows nothing that needs a permission.
+  none,     // The node is loading its data or has lost it. What needs a permission gets a 503.
   own_log,  // The node is recovering. Users may have changed while it was down.
   cluster,  // The node has recovered, and follows the cluster's changes.
 };

@@ -67,6 +67,7 @@ kv::AuthRecord last_logged_auth(const replica::RecoveredState& recovered) {
 
 void AuthStateUpdater::start(const std::optional<kv::AuthRecord>& logged) {
   if (logged) {
+    source_ = auth::AuthSource::own_log;
     revision_ = logged->revision;
     service_.update_state(source_, *logged);
   }
@@ -81,6 +82,9 @@ void AuthStateUpdater::start(const std::optional<kv::AuthRecord>& logged) {
 void AuthStateUpdater::refresh() {
   const auth::AuthSource source =
       replica_.has_recovered() ? auth::AuthSource::cluster : auth::AuthSource::own_log;
+  if (source_ == auth::AuthSource::none && source == auth::AuthSource::own_log) {
+    return;  // A member that has lost its users passes through outdated ones while it catches up.
+  }
   if (source_ != source || replica_.auth().revision > revision_) {
     source_ = source;
     revision_ = replica_.auth().revision;

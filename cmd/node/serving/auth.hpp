@@ -49,7 +49,7 @@ class AuthStateUpdater {
   const replica::Replica& replica_;
   const Options& options_;
   // What the service was given last.
-  auth::AuthSource source_ = auth::AuthSource::own_log;
+  auth::AuthSource source_ = auth::AuthSource::none;
   Revision revision_;
 };
 
