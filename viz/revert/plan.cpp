@@ -92,7 +92,8 @@ std::string_view parent_segment(std::string_view key) {
 std::string etcd_prefix(std::string_view key) { return std::string(parent(parent(parent(key)))); }
 
 // Returns the kind of a step's past object, or "" if it is a custom resource, which can have the
-// name of a built-in kind. Of the objects that cannot be decoded, it recognizes four kinds by key.
+// name of a built-in kind. Of the objects that cannot be decoded, it recognizes four kinds by key,
+// even in a custom resource, because skipping an object does less harm than restoring a Pod.
 std::string_view built_in_kind(const Step& step,
                                const std::optional<values::KubernetesObject>& object) {
   if (object) {
@@ -100,11 +101,7 @@ std::string_view built_in_kind(const Step& step,
         contains(object->api_version, ".") && !contains(object->api_version, ".k8s.io/");
     return is_custom ? std::string_view() : object->kind;
   }
-  // The key of a custom resource has its API group after the prefix.
-  const std::string prefix = etcd_prefix(step.key);
-  const std::size_t last_slash = prefix.rfind('/');
-  const bool is_custom = last_slash != 0 && prefix.find('.', last_slash) != std::string::npos;
-  if (is_custom || !values::is_object(step.past->value)) {
+  if (!values::is_object(step.past->value)) {
     return {};
   }
   static const std::map<std::string_view, std::string_view> kinds = {

@@ -117,7 +117,7 @@ TEST_CASE("Jobs, and Pods that have an owner or are encrypted, return only by th
       {"restore", "/secrets/pods/a", ciphertext},
       {"restore", "/secrets/shop/a", kubernetes_object("Secret", "shop", "a", owned_by("job"))},
       {"restore", "/example.com/jobs/shop/a", json_object("example.com/v1", "Job", "a")},
-      {"restore", "/example.com/jobs/shop/a", ciphertext}};
+      {"skip", "/prod.example.com/pods/shop/a", ciphertext}};
   for (const std::string prefix : {"/registry", "/kubernetes.io", "/clusters/a/registry"}) {
     for (const auto& [action, path, value] : cases) {
       const std::string key = prefix + path;
