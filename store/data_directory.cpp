@@ -74,6 +74,8 @@ std::string describe_errno(int error) {
   throw StoreError(message);
 }
 
+bool means_missing(int error) { return error == ENOENT || error == ENOTDIR; }
+
 // Retries fsync only after EINTR. Any other failure means that data may have been lost.
 int fsync_no_eintr(int descriptor) {
   int result = fsync(descriptor);
@@ -252,6 +254,13 @@ void DataDirectory::open_or_create() {
     throw_io_error(path_, errno);
   }
   real_path_ = resolved.get();
+
+  struct stat opened{};
+
+  if (fstat(directory_.get(), &opened) != 0) {
+    throw_io_error(path_, errno);
+  }
+  device_and_inode_ = {opened.st_dev, opened.st_ino};
 }
 
 // A failed chmod is only a warning: a volume may belong to another user and be accessible through a
@@ -298,49 +307,35 @@ FileDescriptor DataDirectory::create_file(const std::string& name, int flags) co
     return file;
   }
   const int error = errno;
-  if (is_displaced()) {
+  if (error == ENOENT) {
     throw NoSpaceError(fmt::format("cannot create {}: its directory is gone", path_of(name)));
   }
   throw_io_error(path_of(name), error);
 }
 
 bool DataDirectory::is_displaced() const {
-  struct stat opened{};
   struct stat named{};
 
-  if (!directory_ || fstat(directory_.get(), &opened) != 0) {
+  if (!directory_) {
     return false;
   }
   if (stat(real_path_.c_str(), &named) != 0) {
-    return errno == ENOENT || errno == ENOTDIR;
+    return means_missing(errno);
   }
-  return named.st_dev != opened.st_dev || named.st_ino != opened.st_ino;
+  return std::pair(named.st_dev, named.st_ino) != device_and_inode_;
 }
 
-bool DataDirectory::try_reopen() {
-  struct stat opened{};
-
-  if (fstat(directory_.get(), &opened) != 0 || opened.st_nlink > 0) {
+// While a file is open, no other file gets its number.
+bool DataDirectory::is_displaced(const std::string& name, std::uint64_t inode) const {
+  if (inode == 0) {
     return false;
   }
-  std::error_code ignored;
-  if (!std::filesystem::is_empty(real_path_, ignored) ||
-      access(real_path_.c_str(), W_OK | X_OK) != 0) {
-    return false;
-  }
-  const FileDescriptor successor(
-      open(real_path_.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
-  if (!successor || flock(successor.get(), LOCK_EX | LOCK_NB) != 0) {
-    return false;
-  }
-  if (syncfs(successor.get()) != 0) {  // The directory's parents may be new too.
-    return false;
-  }
-  // The descriptor keeps its number, because other threads use it.
-  return dup3(successor.get(), directory_.get(), O_CLOEXEC) >= 0;
+  const std::uint64_t found = inode_of(name);
+  return found == 0 ? means_missing(errno) : found != inode;
 }
 
 // Unlike stat(), this asks for no timestamps, which would make the file's next write update them.
+// A failure leaves errno set.
 std::uint64_t DataDirectory::inode_of(const std::string& name) const {
   struct statx info{};
 
@@ -354,7 +349,13 @@ std::uint64_t DataDirectory::inode_of(const std::string& name) const {
 bool DataDirectory::contains(const std::string& name) const {
   struct stat info{};
 
-  return fstatat(directory_.get(), name.c_str(), &info, AT_SYMLINK_NOFOLLOW) == 0;
+  if (fstatat(directory_.get(), name.c_str(), &info, AT_SYMLINK_NOFOLLOW) == 0) {
+    return true;
+  }
+  if (!means_missing(errno)) {
+    throw_io_error(path_of(name), errno);
+  }
+  return false;
 }
 
 std::size_t DataDirectory::file_size(const std::string& name) const {
@@ -438,10 +439,11 @@ void DataDirectory::rename(const std::string& from, const std::string& to) {
 }
 
 void DataDirectory::remove(const std::string& name) {
-  if (unlinkat(directory_.get(), name.c_str(), 0) != 0 && errno != ENOENT) {
+  if (unlinkat(directory_.get(), name.c_str(), 0) == 0) {
+    sync_directory();
+  } else if (errno != ENOENT) {
     throw_io_error(path_of(name), errno);
   }
-  sync_directory();
 }
 
 void DataDirectory::sync_directory() {

@@ -36,7 +36,7 @@
 // All storage code handles errors in the same way:
 //
 //   * At startup, data that fails verification is left unchanged, and a StoreError gives the
-//     operator the cause and the remedy, unless the log or another member can replace it.
+//     operator the cause and the remedy, unless another member can replace it.
 //   * Later, a failed write or fsync aborts the process. Linux drops the dirty pages after a failed
 //     fsync, so a retry could report success without having written them.
 //   * The exception is a write that finds the disk full. It fails before the fsync and is rolled
@@ -150,18 +150,16 @@ class DataDirectory {
   // resolved. Use it to open a Database, which rejects paths with symbolic links.
   std::string real_path_of(std::string_view name) const;
 
-  // Returns true if the directory was deleted, moved or replaced, so that the next start would not
-  // find what is written now. The stores then behave as on a full disk.
-  bool is_displaced() const;
-  // If the directory was deleted, and an empty one that this process can write and lock has taken
-  // its place, continues in that one and returns true. The stores then find their files deleted,
-  // and write them again. Thread-safe.
-  bool try_reopen();
-  // Returns the inode number of the file `name`, or 0 if there is none. While a file is open, no
-  // other file gets its number, so a change shows that it was deleted or replaced.
+  // Returns the inode number of the file `name`, or 0 if it is missing or cannot be examined.
   std::uint64_t inode_of(const std::string& name) const;
+  // These return true if the directory, or the open file `name` with the number `inode`, is known
+  // to have been deleted, moved or replaced, so that the next start would not find what is written
+  // now. The stores then behave as on a full disk. A failed stat() proves nothing. Thread-safe.
+  bool is_displaced() const;
+  bool is_displaced(const std::string& name, std::uint64_t inode) const;
 
-  // Returns true if a file, subdirectory or symbolic link called `name` exists.
+  // Returns true if a file, subdirectory or symbolic link called `name` exists. Throws StoreError
+  // if the file system does not tell.
   virtual bool contains(const std::string& name) const;
   // Returns the size of the file `name` in bytes, or 0 if it does not exist or cannot be examined.
   virtual std::size_t file_size(const std::string& name) const;
@@ -184,7 +182,7 @@ class DataDirectory {
   virtual void replace(const std::string& name, std::string_view bytes);
   // Renames the file `from` to `to`, replacing any existing file of that name. Durable on return.
   virtual void rename(const std::string& from, const std::string& to);
-  // Deletes the file `name` if it exists. Durable on return.
+  // Deletes the file `name` durably. Does nothing if it does not exist.
   virtual void remove(const std::string& name);
 
  protected:
@@ -206,6 +204,7 @@ class DataDirectory {
   std::string path_;
   std::string real_path_;
   FileDescriptor directory_;
+  std::pair<std::uint64_t, std::uint64_t> device_and_inode_;
   mutable LoadProgress load_progress_;
 };
 

@@ -121,9 +121,13 @@ bool SqliteError::suggests_damage() const {
          primary == SQLITE_READONLY || primary == SQLITE_TOOBIG;
 }
 
+// SQLite also reports SQLITE_READONLY_DBMOVED if its stat() of the database has merely failed.
 bool SqliteError::is_no_space() const {
-  return code_ == SQLITE_FULL || ((code_ == SQLITE_IOERR_WRITE || code_ == SQLITE_CANTOPEN) &&
-                                  (system_error_ == ENOSPC || system_error_ == EDQUOT));
+  const bool is_gone =
+      code_ == SQLITE_READONLY_DBMOVED || (code_ == SQLITE_CANTOPEN && system_error_ == ENOENT);
+  return is_gone || code_ == SQLITE_FULL ||
+         ((code_ == SQLITE_IOERR_WRITE || code_ == SQLITE_CANTOPEN) &&
+          (system_error_ == ENOSPC || system_error_ == EDQUOT));
 }
 
 void Database::Close::operator()(sqlite3* handle) const { sqlite3_close_v2(handle); }

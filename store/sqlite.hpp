@@ -36,8 +36,9 @@ class SqliteError : public std::runtime_error {
   // Like is_corruption(), and also true for what damage causes in a database that was opened
   // successfully: a failed read, a violated constraint, or a file that seems to be read-only.
   bool suggests_damage() const;
-  // Returns true if a write failed because the file system or the quota is full. Such a write fails
-  // before the fsync and its transaction is rolled back, so it is safe to retry.
+  // Returns true if a write failed because the file system or the quota is full, or because its
+  // file is gone. Such a write fails before the fsync and its transaction is rolled back, so it is
+  // safe to retry.
   bool is_no_space() const;
 
  private:

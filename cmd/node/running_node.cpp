@@ -2,7 +2,6 @@
 
 #include "cmd/cli/flag_values.hpp"
 #include "cmd/cli/logging/log.hpp"
-#include "cmd/cli/quoting.hpp"
 #include "cmd/cli/system_info.hpp"
 #include "cmd/node/monitoring/run_history.hpp"
 #include "cmd/node/node.hpp"
@@ -42,6 +41,12 @@ constexpr Duration change_report_delay = std::chrono::milliseconds(50);
 constexpr Duration duplicate_memory = std::chrono::seconds(5);
 // The time between the starts of two scrubs after damage.
 constexpr Duration probation_scrub_period = std::chrono::seconds(30);
+
+constexpr const char* displaced_file_advice =
+    "do not stop this process yet, because it may have the last copy of the data; if the path was "
+    "only moved, move it back; if the other members have a quorum, remove this member, move its "
+    "data directory aside and add it again; otherwise, save a backup from this member with "
+    "`etcdctl snapshot save` or `graftd client snapshot save`, and restore that on all members";
 
 Options for_running_replica(Options options) {
   options.replica.seed = cli::random_number();
@@ -292,31 +297,27 @@ http::Response RunningNode::chaos(const http::Request& request) {
   });
 }
 
-// Returns false while the member has no data directory. It does not create one by itself, because
-// the operator may have meant to wipe the member.
-bool RunningNode::keep_directory() {
-  if (!directory_.is_displaced()) {
-    return true;
+// Returns false while the next start would not find a file that the member has open. The member
+// does not write that file again, because the operator may have meant to wipe it.
+bool RunningNode::check_files() {
+  std::optional<std::string> path = log_store_.find_displaced_file();
+  if (!path) {
+    path = snapshot_writer_.displaced_file();
   }
-  if (directory_.try_reopen()) {
-    asio::post(loop_, [this] { member_.repair_record(); });
-    return true;
+  if (path) {
+    logging::log_persistent_warning(
+        "data was deleted or moved; not voting or acknowledging entries",
+        {{"path", *path}, {"hint", displaced_file_advice}});
   }
-  logging::log_persistent_warning(
-      "data directory was deleted or moved; not voting or acknowledging entries",
-      {{"data_dir", options_.data_directory},
-       {"hint",
-        fmt::format(
-            "do not stop this process if it has the last copy of the data; put the directory back "
-            "or, if it was deleted, run `mkdir -p -m 700 {}` as this process's user",
-            cli::shell_quote(directory_.real_path_of("")))}});
-  return false;
+  return !path;
 }
 
 LogWriterThread::Callbacks RunningNode::log_writer_callbacks() {
+  const auto try_write = [this](const raft::LogWrite& write) {
+    return !snapshot_writer_.displaced_file() && log_store_.try_write(write);
+  };
   const auto check_space = [this](bool out_of_space) {
-    const bool is_displaced = !keep_directory();
-
+    const bool is_displaced = !check_files();
     if (const auto change =
             disk_space_.check(out_of_space || is_displaced, snapshot_writer_.is_blocked())) {
       is_disk_short_ = change->space != DiskSpace::enough;
@@ -333,11 +334,11 @@ LogWriterThread::Callbacks RunningNode::log_writer_callbacks() {
         report_change_soon();
       });
     }
-    if (is_disk_short_) {
+    if (is_disk_short_ && !is_displaced) {
       log_store_.release_space(snapshot_writer_.saved_index());
     }
   };
-  return {.try_write = [this](const raft::LogWrite& write) { return log_store_.try_write(write); },
+  return {.try_write = try_write,
           .check_space = check_space,
           .run_maintenance = [this] { log_store_.run_maintenance(); },
           .record_synced = [this] { log_store_.record_synced(); },

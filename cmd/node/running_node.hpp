@@ -111,7 +111,7 @@ class RunningNode {
 
  private:
   void start(OpenedStore& opened);
-  bool keep_directory();
+  bool check_files();
   LogWriterThread::Callbacks log_writer_callbacks();
   replica::Callbacks replica_callbacks();
   peers::Callbacks peer_callbacks();

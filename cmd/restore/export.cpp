@@ -13,6 +13,7 @@
 #include "store/archive/state.hpp"
 #include "store/archive/verify.hpp"
 #include "store/etcd/fence.hpp"
+#include "store/log/repair.hpp"
 #include "store/private_file.hpp"
 #include "store/state/earlier_layout.hpp"
 #include "store/state/salvage.hpp"
@@ -44,6 +45,10 @@ struct ExportFlags {
   store::archive::When at;
 };
 
+bool is_database_file(const std::string& name) {
+  return std::ranges::count(store::state::store_files, name) > 0 || store::log::is_set_aside(name);
+}
+
 // A temporary copy of a node's files, on which SQLite can work without touching the original.
 class WorkingCopy {
  public:
@@ -68,7 +73,7 @@ class WorkingCopy {
       // Existing value files are never written, so a link will do where it is possible.
       const bool needs_copy = store::state::is_value_file(name)
                                   ? link(source.path_of(name).c_str(), copy.c_str()) != 0
-                                  : std::ranges::count(store::state::store_files, name) > 0;
+                                  : is_database_file(name);
       std::error_code error;
       if (needs_copy && files::copy_file(source.path_of(name), copy, error)) {
         files::permissions(copy, files::perms::owner_read | files::perms::owner_write, error);

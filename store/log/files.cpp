@@ -415,9 +415,7 @@ void install_rewritten_log(DataDirectory& directory, IdentityFile identity_file)
 // An empty raft.db still marks the directory as a node's.
 void discard_previous_segment(DataDirectory& directory, const VerifiedLog& log) {
   const std::string name = segment_file(log.current->row.segment + 1);
-  if (directory.contains(name + "-wal")) {
-    directory.remove(name + "-wal");
-  }
+  directory.remove(name + "-wal");
   if (!directory.read(name, 1).value_or("").empty()) {
     directory.replace(name, "");
   }

@@ -72,22 +72,6 @@ void release_page_cache(const DataDirectory& directory, Segment& segment) {
   segment.file->release_cache();
 }
 
-// Describes an open file of the log that the next start would not find, if there is one.
-std::optional<std::string> find_displaced_file(const DataDirectory& directory,
-                                               const VerifiedLog& log) {
-  for (const Segment* segment : {log.current.get(), log.previous.get()}) {
-    if (segment == nullptr) {
-      continue;
-    }
-    for (const auto& [name, inode] : segment->inodes) {
-      if (directory.inode_of(name) != inode) {
-        return directory.path_of(name) + " was deleted or replaced";
-      }
-    }
-  }
-  return std::nullopt;
-}
-
 }  // namespace
 
 struct LogStore::Impl {
@@ -99,17 +83,12 @@ struct LogStore::Impl {
     segment_bytes =
         wal_page_bytes * static_cast<std::uint64_t>(database().query_integer("PRAGMA page_count"));
     checkpoint_threshold = log->needs_checkpoint ? 0 : wal_pages_max;
-    create_synced_file();
-  }
-
-  void create_synced_file() {
     directory.remove(synced_file);
     try_with_space([&] {
       synced = directory.create_for_writing(synced_file);
       synced->write(0, encode_synced_file(log->identity.storage_id, row(), commit_index));
       synced->sync();  // Later writes change no metadata.
     });
-    synced_inode = directory.inode_of(synced_file);
     synced_writes = row().writes;
   }
 
@@ -117,6 +96,9 @@ struct LogStore::Impl {
   // current WAL is truncated last, because startup rejects an empty WAL unless the `identity` file
   // records a clean shutdown.
   ~Impl() {
+    if (has_displaced_database()) {
+      return;  // A checkpoint would move the entries of an intact WAL into a file that is gone.
+    }
     try {
       record_segment();
       release_space();
@@ -148,6 +130,7 @@ struct LogStore::Impl {
 
   bool needs_previous() const { return log->first_in_current > base.index.next(); }
 
+  bool has_displaced_database() const;
   bool commit(const raft::LogWrite& write);
   void run_maintenance(int pages);
   void release_space();
@@ -177,7 +160,6 @@ struct LogStore::Impl {
   bool wal_is_new = false;
   bool is_identity_file_stale = false;  // It names the previous segment.
   std::shared_ptr<File> synced;         // Null if the disk was full at the start.
-  std::uint64_t synced_inode = 0;
   std::uint64_t synced_writes = 0;
 
   // A pass covers what the two segments had when it reached each of them.
@@ -191,6 +173,17 @@ struct LogStore::Impl {
 
   std::optional<ScrubProgress> scrubbed;
 };
+
+bool LogStore::Impl::has_displaced_database() const {
+  const auto is_displaced = [this](const Segment* segment) {
+    if (segment == nullptr) {
+      return false;
+    }
+    const auto& [name, inode] = *segment->inodes.begin();  // The database sorts before its WAL.
+    return directory.is_displaced(name, inode);
+  };
+  return is_displaced(log->current.get()) || is_displaced(log->previous.get());
+}
 
 // Returns false, with the log unchanged, if the disk is full.
 bool LogStore::Impl::commit(const raft::LogWrite& write) {
@@ -600,9 +593,7 @@ bool LogStore::try_write(const raft::LogWrite& write) {
     return true;
   }
   try {
-    if (impl_->directory.is_displaced() || !impl_->commit(write)) {
-      return false;
-    }
+    return !find_displaced_file() && impl_->commit(write);
   } catch (const std::runtime_error& error) {
     if (const auto* sqlite = dynamic_cast<const SqliteError*>(&error);
         sqlite != nullptr && sqlite->suggests_damage() && !write.replaces_files) {
@@ -610,14 +601,28 @@ bool LogStore::try_write(const raft::LogWrite& write) {
     }
     abort_on_failed_write(impl_->path(), error);
   }
-  if (const auto damage = find_displaced_file(impl_->directory, *impl_->log)) {
-    throw CorruptionError(*damage);
+}
+
+std::optional<std::string> LogStore::find_displaced_file() const {
+  const DataDirectory& directory = impl_->directory;
+  if (directory.is_displaced()) {
+    return directory.path();
   }
-  return true;
+  for (const Segment* segment : {impl_->log->current.get(), impl_->log->previous.get()}) {
+    if (segment == nullptr) {
+      continue;
+    }
+    for (const auto& [name, inode] : segment->inodes) {
+      if (directory.is_displaced(name, inode)) {
+        return directory.path_of(name);
+      }
+    }
+  }
+  return std::nullopt;
 }
 
 void LogStore::release_space(Index saved) {
-  if (impl_->directory.is_displaced()) {
+  if (find_displaced_file()) {
     return;
   }
   try {
@@ -654,20 +659,7 @@ void LogStore::record_synced() {
 
 LogStore::ScrubResult LogStore::scrub(std::uint64_t bytes) {
   const VerifiedLog& log = *impl_->log;
-  if (impl_->directory.is_displaced()) {
-    return {};
-  }
-  if (const auto damage = find_displaced_file(impl_->directory, log)) {
-    return {true, *damage};
-  }
-  if (impl_->directory.inode_of(synced_file) != impl_->synced_inode) {
-    try {
-      impl_->create_synced_file();
-    } catch (const StoreError&) {
-      return {};  // The next step tries again.
-    }
-  }
-  if (bytes == 0) {
+  if (bytes == 0 || find_displaced_file()) {
     return {};
   }
   const std::uint64_t newest = log.current->row.segment;

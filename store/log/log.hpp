@@ -119,10 +119,15 @@ class LogStore {
   // process on any failure, including a full disk. Requires: the new entries continue the log.
   void write(const raft::LogWrite& write);
   // Applies `write` to the log and the hard state in one transaction; durable on return. Returns
-  // false if the disk is full: the log and the hard state are then unchanged, and the caller may
-  // retry. Throws CorruptionError if the files are damaged; the next write must then replace them.
-  // Aborts the process on any other failure. Requires: the new entries continue the log.
+  // false if the disk is full or a file is displaced: the log and the hard state are then
+  // unchanged, and the caller may retry. Throws CorruptionError if the files are damaged; the next
+  // write must then replace them. Aborts the process on any other failure. Requires: the new
+  // entries continue the log.
   bool try_write(const raft::LogWrite& write);
+
+  // Returns the path of the directory, or of an open file of the log, that was deleted, moved or
+  // replaced. See DataDirectory::is_displaced().
+  std::optional<std::string> find_displaced_file() const;
 
   // Begins a new segment if the current one has `pages` pages of entries and the previous one is
   // compacted, or performs a checkpoint if the WAL has that many pages and few entries. Call it
@@ -144,8 +149,7 @@ class LogStore {
     bool is_repaired = false;  // Otherwise, damage needs a raft::LogWrite::replaces_files.
   };
 
-  // Verifies about the next `bytes` of the files. Even if that is 0, verifies that no open file
-  // was deleted or replaced.
+  // Verifies about the next `bytes` of the files. Does nothing while one of them is displaced.
   ScrubResult scrub(std::uint64_t bytes);
 
  private:

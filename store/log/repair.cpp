@@ -13,7 +13,6 @@ namespace graftd::store::log {
 namespace {
 
 constexpr std::array segment_files = {"raft.db", "raft.db-wal", "raft2.db", "raft2.db-wal"};
-constexpr const char* damaged_suffix = ".damaged";
 
 // Runs `read`, and returns false if it meets damage.
 bool try_reading(Remains& remains, const std::function<void()>& read) {
@@ -109,7 +108,7 @@ bool keep_damaged_files(DataDirectory& directory) {
   bool has_any = false;
   for (const std::string name : segment_files) {
     if (directory.contains(name + damaged_suffix)) {
-      directory.rename(name + damaged_suffix, name + ".kept");
+      directory.rename(name + damaged_suffix, name + kept_suffix);
       has_any = true;
     }
   }
@@ -118,10 +117,31 @@ bool keep_damaged_files(DataDirectory& directory) {
 
 void remove_damaged_files(DataDirectory& directory) {
   for (const std::string name : segment_files) {
-    if (directory.contains(name + damaged_suffix)) {
-      directory.remove(name + damaged_suffix);
+    directory.remove(name + damaged_suffix);
+  }
+}
+
+bool is_set_aside(std::string_view name) {
+  return std::ranges::any_of(segment_files, [&](const std::string& segment) {
+    return name == segment + damaged_suffix || name == segment + kept_suffix;
+  });
+}
+
+// Without raft.db, the files that have no suffix yet belong to the same log.
+bool put_back(DataDirectory& directory, const char* suffix) {
+  const auto is_aside = [&](const std::string& name) { return directory.contains(name + suffix); };
+  if (std::ranges::none_of(segment_files, is_aside)) {
+    return false;
+  }
+  const bool has_new_log = directory.contains(segment_file(0));
+  for (const std::string name : segment_files) {
+    if (is_aside(name)) {
+      directory.rename(name + suffix, name);
+    } else if (has_new_log) {
+      directory.remove(name);
     }
   }
+  return true;
 }
 
 }  // namespace graftd::store::log

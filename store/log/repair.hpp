@@ -6,11 +6,16 @@
 #include "store/log/incarnations_file.hpp"
 
 #include <optional>
+#include <string_view>
 
 // Makes a directory usable after LogStore::open() has thrown DamagedFileError. core/formation
 // decides when that is safe. All functions throw StoreError.
 
 namespace graftd::store::log {
+
+// The suffixes of the files of a damaged log: during a repair, and after a force has ended one.
+constexpr const char* damaged_suffix = ".damaged";
+constexpr const char* kept_suffix = ".kept";
 
 // What can still be read of a log and its small files.
 struct Remains {
@@ -41,5 +46,12 @@ void remove_damaged_files(DataDirectory& directory);
 
 // Renames those files to NAME.kept, which nothing deletes. Returns false if there are none.
 bool keep_damaged_files(DataDirectory& directory);
+
+// Returns true if `name` is that of a file of the log with one of the two suffixes.
+bool is_set_aside(std::string_view name);
+
+// Replaces the log with the files that have `suffix`, so that a salvage can read them. Returns
+// false if there are none. Requires: `directory` is a copy.
+bool put_back(DataDirectory& directory, const char* suffix);
 
 }  // namespace graftd::store::log

@@ -281,9 +281,7 @@ std::unique_ptr<VerifiedState> open_and_verify_state(DataDirectory& directory,
                                                      std::uint64_t memory_max) {
   const LoadProgress::Scope loading(directory.load_progress(), "state.db");
   if (!directory.contains("state.db")) {
-    throw_corruption(
-        directory,
-        fmt::format("is missing, and the log begins after entry {}", log_base.index.value));
+    throw_corruption(directory, "is missing");
   }
   check_header(directory);
   std::unique_ptr<VerifiedState> state;

@@ -5,6 +5,7 @@
 #include "core/kv/mvcc/freed_value.hpp"
 #include "core/replica/base/applied_state.hpp"
 #include "store/log/files.hpp"
+#include "store/log/repair.hpp"
 #include "store/log/wal_check.hpp"
 #include "store/state/recovery.hpp"
 #include "store/state/state.hpp"
@@ -220,20 +221,14 @@ SalvagedSegment salvage_segment(DataDirectory& directory, const std::string& nam
   return segment;
 }
 
-Log salvage_log(DataDirectory& directory, Index first, const LossCallback& on_loss) {
-  try {
-    // If the log begins after `first`, its files may still have the compacted entries.
-    if (Log log = read_log(directory, on_loss);
-        log.last_index.value - log.entries.size() < first.value) {
-      return log;
-    }
-  } catch (const StoreError& error) {
-    on_loss(without_advice(error));
-  }
+// Returns what is intact in both files of the log, from `first` on.
+Log salvage_segments(DataDirectory& directory,
+                     Index first,
+                     const std::optional<log::IdentityFile>& identity,
+                     const LossCallback& on_loss) {
   SalvagedSegment current = salvage_segment(directory, log::segment_file(0), first);
   SalvagedSegment previous = salvage_segment(directory, log::segment_file(1), first);
   // The other segment has no entries until the `identity` file names it.
-  const auto identity = log::decode_identity_file(directory.read("identity", 4096).value_or(""));
   if (identity ? !(identity->segment % 2 == 0 ? current : previous).row
                : !current.row || (!previous.row && directory.contains(log::segment_file(1)))) {
     on_loss("it is unknown where the log ended, so the latest writes may be lost");
@@ -268,6 +263,140 @@ Log salvage_log(DataDirectory& directory, Index first, const LossCallback& on_lo
   }
   std::ranges::move(current.entries, std::back_inserter(log.entries));
   return log;
+}
+
+Log salvage_log(DataDirectory& directory, Index first, const LossCallback& on_loss) {
+  if (!directory.contains(log::segment_file(0))) {
+    log::put_back(directory, log::damaged_suffix);  // A repair was interrupted.
+  }
+  try {
+    // If the log begins after `first`, its files may still have the compacted entries.
+    if (Log log = read_log(directory, on_loss);
+        log.last_index.value - log.entries.size() < first.value) {
+      return log;
+    }
+  } catch (const StoreError& error) {
+    on_loss(without_advice(error));
+  }
+  const auto identity = log::decode_identity_file(directory.read("identity", 4096).value_or(""));
+  return salvage_segments(directory, first, identity, on_loss);
+}
+
+// Returns what is intact in the files with `suffix`, if there are any. They replace the log's own.
+Log salvage_set_aside(DataDirectory& directory, const char* suffix, const LossCallback& on_loss) {
+  if (!log::put_back(directory, suffix)) {
+    return {};
+  }
+  return salvage_segments(directory, Index{1}, std::nullopt, on_loss);
+}
+
+// Adds the entries of `earlier`, which `log` has replaced, unless `log` has overtaken it (thesis
+// §3.6.1). Where both have an entry, that of `log` counts, because a later leader has sent it.
+// Returns true if it has added them.
+bool complete_log(Log& log, const Log& earlier) {
+  const auto rank = [](const Log& each) {
+    const Position last = each.entries.empty() ? Position{} : position_of(each.entries.back());
+    return std::pair(last.term, last.index);
+  };
+  if (rank(earlier) <= rank(log)) {
+    return false;
+  }
+  std::vector<Entry> entries;
+  std::ranges::set_union(
+      log.entries, earlier.entries, std::back_inserter(entries), {}, &Entry::index, &Entry::index);
+  log.entries = std::move(entries);
+  log.last_index = std::max(log.last_index, earlier.last_index);
+  log.is_compacted = earlier.is_compacted;
+  return true;
+}
+
+// Returns the index of the first entry of the cluster that was forced in place of `kept`, if `log`
+// still has it. That entry is a configuration, and the next one bumps the revision.
+std::optional<Index> find_force(const Log& log, const Log& kept) {
+  for (const Entry& entry : log.entries) {
+    if (kept.entries.empty() || entry.term <= kept.entries.back().term) {
+      continue;
+    }
+    const std::optional<kv::Command> command = kv::decode_command(entry.payload);
+    if (command && std::holds_alternative<kv::BumpRevision>(*command)) {
+      return entry.index.prev();
+    }
+  }
+  return std::nullopt;
+}
+
+void collect_written_ranges(const kv::Txn& txn, std::vector<kv::KeyRange>& ranges) {
+  for (const auto* branch : {&txn.then_ops, &txn.else_ops}) {
+    for (const kv::Operation& operation : *branch) {
+      if (const auto* nested = std::get_if<kv::NestedTxn>(&operation)) {
+        collect_written_ranges(nested->nested.front(), ranges);
+      } else if (const auto* del = std::get_if<kv::DeleteRangeOp>(&operation)) {
+        ranges.push_back(del->range);
+      } else if (const std::string* key = kv::key_written_by(operation)) {
+        ranges.push_back(kv::single_key_range(*key));
+      }
+    }
+  }
+}
+
+// Adds the keys that `entry` may put or delete to `ranges`.
+void collect_written_ranges(const Entry& entry, std::vector<kv::KeyRange>& ranges) {
+  const std::optional<kv::Command> command = kv::decode_command(entry.payload);
+  if (!command) {
+    return;
+  }
+  if (const kv::Txn* txn = kv::find_txn(*command)) {
+    return collect_written_ranges(*txn, ranges);
+  }
+  const auto add = [&](std::string_view key, auto... /*value*/) {
+    ranges.push_back(kv::single_key_range(key));
+  };
+  kv::for_each_write(entry.payload, add, add);
+}
+
+bool overlap(const std::vector<kv::KeyRange>& some, const std::vector<kv::KeyRange>& others) {
+  return std::ranges::any_of(some, [&](const kv::KeyRange& one) {
+    return std::ranges::any_of(others, [&](const kv::KeyRange& other) {
+      return one.contains(other.from) || other.contains(one.from);
+    });
+  });
+}
+
+// Applies the writes of `kept` that the cluster lacked which was forced at the index `force` of
+// `log`. Those of the forced cluster are newer, so its keys are left alone.
+void apply_abandoned_writes(kv::StateMachine& store,
+                            const Log& kept,
+                            const Log& log,
+                            Index force,
+                            const LossCallback& on_loss) {
+  std::vector<kv::KeyRange> newer;
+  for (const Entry& entry : log.entries) {
+    if (entry.index >= force) {
+      collect_written_ranges(entry, newer);
+    }
+  }
+  std::size_t applied = 0;
+  std::size_t skipped = 0;
+  for (const Entry& entry : kept.entries) {
+    std::vector<kv::KeyRange> ranges;
+    collect_written_ranges(entry, ranges);
+    if (entry.index < force || ranges.empty()) {
+      continue;
+    }
+    if (!overlap(ranges, newer) &&
+        store.apply(entry.index, entry.payload).error == kv::TxnError::none) {
+      ++applied;
+    } else {
+      ++skipped;
+    }
+  }
+  on_loss(
+      fmt::format("the forced cluster lacked {} writes that are intact in raft*{}; {} of them "
+                  "are included, although transactions may have had other results, and the "
+                  "others conflict with newer writes or need a lost lease",
+                  applied + skipped,
+                  log::kept_suffix,
+                  applied));
 }
 
 // Loads the latest intact version of each key from a damaged state.db, as if it had been compacted
@@ -480,6 +609,16 @@ FinalState salvage_final_state(DataDirectory& directory, const LossCallback& on_
     is_intact = false;
   }
   Log log = salvage_log(directory, snapshot.metadata.position.index.next(), on_loss);
+  complete_log(log, salvage_set_aside(directory, log::damaged_suffix, on_loss));
+  const Log kept = salvage_set_aside(directory, log::kept_suffix, on_loss);
+  const std::optional<Index> force = find_force(log, kept);
+  // The force itself may have been interrupted.
+  if (!kept.entries.empty() && !force && !complete_log(log, kept)) {
+    on_loss(
+        fmt::format("the writes in raft*{} are left out, because the log no longer shows which "
+                    "keys the forced cluster has changed",
+                    log::kept_suffix));
+  }
   const bool is_whole_log =
       !log.is_compacted && !log.entries.empty() && log.entries.size() == log.last_index.value;
   if (!is_intact && !is_whole_log) {
@@ -496,7 +635,10 @@ FinalState salvage_final_state(DataDirectory& directory, const LossCallback& on_
     }
   }
   FinalState result = apply_log(std::move(snapshot), log, is_intact || is_whole_log, on_loss);
-  if (result.store.size() == 0) {
+  if (force) {
+    apply_abandoned_writes(result.store, kept, log, *force, on_loss);
+  }
+  if (result.store.size() == 0 && !is_whole_log) {
     throw StoreError(fmt::format("no data in {} is intact; restore a backup", directory.path()));
   }
   return result;

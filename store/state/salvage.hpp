@@ -27,7 +27,8 @@ using LossCallback = std::function<void(const std::string&)>;
 
 // Like read_final_state(), but skips what is damaged and reports it to `on_loss`. A key whose
 // latest value is known to be lost is left out, so the result may be a state that never existed.
-// Throws StoreError if no key is intact.
+// Also reads a log that a repair has set aside (store/log/repair.hpp). Throws StoreError if no key
+// is intact.
 FinalState salvage_final_state(DataDirectory& directory, const LossCallback& on_loss);
 
 }  // namespace graftd::store::state

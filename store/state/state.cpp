@@ -78,7 +78,6 @@ using Source = kv::SnapshotChunk::Source;
 constexpr const char* incoming_file = "incoming.db";
 // Hashing large values is this many times cheaper than decoding rows.
 constexpr std::uint64_t value_scrub_factor = 4;
-constexpr std::uint64_t rescue_step_bytes = 1 << 20;
 
 Configuration latest_configuration(const kv::SnapshotMetadata& saved,
                                    const raft::RecoveredLog& log) {
@@ -119,13 +118,11 @@ void release_some_caches(const DataDirectory& directory, Incarnation incarnation
   }
 }
 
-// Returns true if replaying the log yields everything that the snapshot had.
-bool can_replay(const DataDirectory& directory,
-                const raft::Identity& identity,
-                const raft::RecoveredLog& log) {
-  const std::optional<MembersFile> file = read_members_file(directory, identity.storage_id);
-  return log.base.index == Index{} && log.lost_incarnation == Incarnation{} && file &&
-         file->metadata.position.index <= log::last_position(log).index;
+// A new directory gets its state.db after its log, and before the file `members`. A log without
+// entries needs no more than an empty one either.
+bool may_create_state(const DataDirectory& directory, const raft::RecoveredLog& log) {
+  return !directory.contains("state.db") && log.base.index == Index{} &&
+         (log.entries.empty() || !directory.contains("members"));
 }
 
 StateStore open_with_retries(DataDirectory& directory,
@@ -179,6 +176,7 @@ struct StateStore::Impl {
 
   template <class Action>
   auto guarded(const Action& action);
+  std::optional<std::string> find_displaced_file() const;
   bool try_writing(const std::function<void()>& action);
   std::optional<std::uint64_t> commit(const kv::SnapshotWrite& write);
   bool run_maintenance(std::uint64_t garbage_bytes_min);
@@ -192,7 +190,6 @@ struct StateStore::Impl {
   kv::Snapshot load_incoming(const kv::SnapshotLoad& load);
   void require_room(std::uint64_t bytes) const;
   void rescue_values(const ValueFiles::ScrubResult& result, std::uint64_t bytes);
-  void rescue_displaced_values();
   bool scrub_values(std::uint64_t bytes);
   SnapshotRow write_metadata(Tables& tables,
                              std::uint64_t generation,
@@ -251,9 +248,16 @@ auto StateStore::Impl::guarded(const Action& action) {
   throw *damage;
 }
 
+std::optional<std::string> StateStore::Impl::find_displaced_file() const {
+  if (current != nullptr && directory.is_displaced("state.db", current->inode)) {
+    return directory.path_of("state.db");
+  }
+  return files.find_displaced_file();
+}
+
 // Returns false if `action` has found the disk full. Its last transaction is then rolled back.
 bool StateStore::Impl::try_writing(const std::function<void()>& action) {
-  if (directory.is_displaced()) {
+  if (directory.is_displaced() || find_displaced_file()) {
     return false;
   }
   try {
@@ -426,9 +430,7 @@ std::uint64_t StateStore::Impl::save(const kv::RestoredValues& restored) {
 void StateStore::Impl::remove_incoming() {
   incoming.reset();
   for (const char* name : {incoming_file, "incoming.db-journal"}) {
-    if (directory.contains(name)) {
-      directory.remove(name);
-    }
+    directory.remove(name);
   }
 }
 
@@ -575,24 +577,6 @@ void StateStore::Impl::rescue_values(const ValueFiles::ScrubResult& result, std:
   }
 }
 
-// These values would be lost with the process, so they are all copied at once.
-void StateStore::Impl::rescue_displaced_values() {
-  std::string problem;
-  while (true) {
-    const ValueFiles::ScrubResult result = files.find_displaced(rescue_step_bytes);
-    if (result.problem.empty()) {
-      break;
-    }
-    rescue_values(result, rescue_step_bytes);
-    while (files.delete_unused_file()) {
-    }
-    problem = result.problem;
-  }
-  if (!problem.empty()) {
-    throw DamageError(integrity::Fault::state_file, problem, true);
-  }
-}
-
 bool StateStore::Impl::scrub_values(std::uint64_t bytes) {
   if (is_receiving()) {
     return false;
@@ -606,16 +590,7 @@ bool StateStore::Impl::scrub_values(std::uint64_t bytes) {
 }
 
 bool StateStore::Impl::scrub(std::uint64_t bytes) {
-  if (current == nullptr || directory.is_displaced()) {
-    return false;
-  }
-  if (directory.inode_of("state.db") != current->inode) {
-    throw CorruptionError("it was deleted or replaced");
-  }
-  if (!is_receiving()) {
-    rescue_displaced_values();
-  }
-  if (bytes == 0) {
+  if (bytes == 0 || current == nullptr || directory.is_displaced() || find_displaced_file()) {
     return false;
   }
   if (!is_scrubbing_values) {
@@ -651,9 +626,6 @@ StateStore StateStore::open(DataDirectory& directory,
                             const raft::Identity& identity,
                             Position log_base,
                             std::uint64_t memory_max) {
-  if (!directory.contains("state.db") && log_base.index == Index{}) {
-    create_state_database(directory, identity);
-  }
   release_some_caches(directory, identity.incarnation);
   const auto state = open_and_verify_state(directory, identity, log_base, memory_max);
   state->files.delete_orphans();
@@ -714,6 +686,10 @@ bool StateStore::scrub(std::uint64_t bytes) {
   });
 }
 
+std::optional<std::string> StateStore::find_displaced_file() const {
+  return impl_->find_displaced_file();
+}
+
 ValueFiles::Usage StateStore::value_usage() const { return impl_->files.usage(); }
 
 replica::RecoveredState Stores::release_recovered() {
@@ -725,7 +701,9 @@ Stores open_stores(DataDirectory& directory,
                    std::uint64_t memory_max,
                    const std::function<bool(const std::string&)>& should_retry) {
   const raft::Identity& identity = log.identity();
-  const bool is_replayable = can_replay(directory, identity, log.recovered());
+  if (may_create_state(directory, log.recovered())) {
+    create_state_database(directory, identity);
+  }
   std::optional<StateStore> state;
   std::optional<replica::DamageFound> damage;
   bool knows_users = true;
@@ -736,20 +714,12 @@ Stores open_stores(DataDirectory& directory,
     }
   } catch (const DamagedFileError& error) {
     damage = {integrity::Fault::unreadable, error.problem};
-    if (!is_replayable) {
-      const std::optional<MembersFile> file = find_repairers(directory, identity, log.recovered());
-      if (!file) {
-        throw;
-      }
-      state = StateStore::open_unreadable(directory, identity, file->metadata);
-      knows_users = !file->has_users;
+    const std::optional<MembersFile> file = find_repairers(directory, identity, log.recovered());
+    if (!file) {
+      throw;
     }
-  }
-  if (damage && is_replayable) {
-    damage = {integrity::Fault::state_file, damage->description, true};
-    state.reset();
-    directory.remove("state.db");
-    state = StateStore::open(directory, identity, {}, memory_max);
+    state = StateStore::open_unreadable(directory, identity, file->metadata);
+    knows_users = !file->has_users;
   }
   kv::Snapshot snapshot = state->release_recovered();
   log.align_with_snapshot(snapshot.metadata.position);
@@ -777,28 +747,32 @@ std::optional<LostWrites> find_lost_writes(const DataDirectory& directory,
   return LostWrites{"the log has lost fsynced writes", is_only_voter};
 }
 
-bool verify_stores(DataDirectory& directory,
-                   const log::VerifiedLog& log,
-                   std::uint64_t memory_max) {
-  const Position base = log.recovered.base;
-  const Position end = log::last_position(log.recovered);
-  if (!directory.contains("state.db") && base.index == Index{}) {
-    return end.index.value > 0;
-  }
-  if (!directory.read("state.db-journal", 1).value_or("").empty()) {
-    return end.index.value > 0;  // Opening state.db would roll a transaction back.
+bool verify_state(DataDirectory& directory,
+                  const raft::Identity& identity,
+                  const raft::RecoveredLog& log,
+                  std::uint64_t memory_max) {
+  if (may_create_state(directory, log)) {
+    return false;
   }
   try {
-    const std::unique_ptr<VerifiedState> state =
-        open_and_verify_state(directory, log.identity, base, memory_max);
-    return end.index.value > 0 || state->row.metadata.position.index.value > 0;
+    const auto state = open_and_verify_state(directory, identity, log.base, memory_max);
+    return state->row.metadata.position.index != Index{};
   } catch (const DamagedFileError&) {
-    if (!can_replay(directory, log.identity, log.recovered) &&
-        !find_repairers(directory, log.identity, log.recovered)) {
+    if (!find_repairers(directory, identity, log)) {
       throw;
     }
     return true;
   }
+}
+
+bool verify_stores(DataDirectory& directory,
+                   const log::VerifiedLog& log,
+                   std::uint64_t memory_max) {
+  const bool has_entries = log::last_position(log.recovered).index != Index{};
+  if (!directory.read("state.db-journal", 1).value_or("").empty()) {
+    return has_entries;  // Opening state.db would roll a transaction back.
+  }
+  return verify_state(directory, log.identity, log.recovered, memory_max) || has_entries;
 }
 
 }  // namespace graftd::store::state

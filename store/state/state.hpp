@@ -64,8 +64,8 @@ class StateStore {
  public:
   // Opens state.db, loads the snapshot and verifies that it is intact and belongs to `identity`.
   // `log_base` is the position just before the Raft log's first entry; the snapshot must reach at
-  // least that far. If the file is missing and the log has never been compacted, creates an empty
-  // one. Throws StoreError, or StoreTooLargeError if it needs more than `memory_max` bytes.
+  // least that far. Throws StoreError, or StoreTooLargeError if it needs more than `memory_max`
+  // bytes.
   static StateStore open(DataDirectory& directory,
                          const raft::Identity& identity,
                          Position log_base,
@@ -92,8 +92,8 @@ class StateStore {
   std::uint64_t write(const kv::SnapshotWrite& write);
   // Stores `write`, an incremental snapshot or one chunk of a leader's snapshot, atomically;
   // durable on return. Returns the approximate size of its keys and records in bytes.
-  // Returns nullopt if the disk is full: the stored snapshot is then unchanged, and the caller may
-  // retry. Aborts the process on any other failure.
+  // Returns nullopt if the disk is full or a file is displaced: the stored snapshot is then
+  // unchanged, and the caller may retry. Aborts the process on any other failure.
   std::optional<std::uint64_t> try_write(const kv::SnapshotWrite& write);
 
   // The default amount of garbage below which run_maintenance() starts no collection.
@@ -105,9 +105,13 @@ class StateStore {
   // disk is full. If `garbage_bytes_min` is 0, no garbage and no free page is kept.
   bool run_maintenance(std::uint64_t garbage_bytes_min = default_garbage_bytes_min);
 
-  // Verifies about the next `bytes` of the files, and returns true at the end of a pass. Even if
-  // `bytes` is 0, verifies that no open file was deleted or replaced.
+  // Verifies about the next `bytes` of the files, and returns true at the end of a pass. Does
+  // nothing while a file is displaced.
   bool scrub(std::uint64_t bytes);
+
+  // Returns the path of state.db or of an open value file if it was deleted, moved or replaced. See
+  // DataDirectory::is_displaced().
+  std::optional<std::string> find_displaced_file() const;
 
   // Returns why the first damaged value could not be read by open(), or an empty string.
   const std::string& value_damage() const;
@@ -138,10 +142,10 @@ struct Stores {
 };
 
 // Opens the snapshot store in `directory`, whose Raft log `log` is already open, and returns both.
-// If the log does not contain the snapshot's last entry, resets it to begin after the snapshot.
-// Damage is reported in the result if it is confined to values, if the log has all entries, or if
-// there is another voter. Otherwise throws StoreError. A read error in state.db is damage unless
-// `should_retry`, which gets its description and may wait, returns true.
+// Creates state.db in a new directory. If the log does not contain the snapshot's last entry,
+// resets it to begin after the snapshot. Damage is reported in the result if it is confined to
+// values, or if there is another voter. Otherwise throws StoreError. A read error in state.db is
+// damage unless `should_retry`, which gets its description and may wait, returns true.
 Stores open_stores(DataDirectory& directory,
                    log::LogStore log,
                    std::uint64_t memory_max = UINT64_MAX,
@@ -156,6 +160,14 @@ struct LostWrites {
 // member has not caught up since.
 std::optional<LostWrites> find_lost_writes(const DataDirectory& directory,
                                            const log::VerifiedLog& log);
+
+// Throws the StoreError that open_stores() would throw for a log with the contents `log`. Changes
+// no file, except by rolling back an interrupted transaction. Returns true if the node has ever
+// stored a snapshot.
+bool verify_state(DataDirectory& directory,
+                  const raft::Identity& identity,
+                  const raft::RecoveredLog& log,
+                  std::uint64_t memory_max = UINT64_MAX);
 
 // Runs the startup checks on the snapshot that belongs to `log` without changing any file,
 // and therefore not on a snapshot whose last transaction was interrupted.

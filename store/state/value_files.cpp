@@ -396,31 +396,14 @@ ValueFiles::ScrubResult ValueFiles::scrub(std::uint64_t bytes) {
   return result;
 }
 
-ValueFiles::ScrubResult ValueFiles::find_displaced(std::uint64_t bytes) {
-  ScrubResult result;
-  for (auto& [number, open] : files_) {
+std::optional<std::string> ValueFiles::find_displaced_file() const {
+  for (const auto& [number, open] : files_) {
     const std::string name = value_file_name(number);
-    if (open.file == nullptr || directory_.inode_of(name) == open.inode) {
-      continue;
-    }
-    open.size_max = 0;
-    for (const auto& [offset, block, value] : open.references) {
-      if (block == Reference::released || is_damaged(value)) {
-        continue;
-      }
-      result.problem = directory_.path_of(name) + " was deleted or replaced";
-      if (is_readable(value)) {
-        result.endangered[block].insert({number, offset});
-      } else {
-        result.has_unreadable = true;
-      }
-      if (value.size() >= bytes) {
-        return result;
-      }
-      bytes -= value.size();
+    if (directory_.is_displaced(name, open.inode)) {
+      return directory_.path_of(name);
     }
   }
-  return result;
+  return std::nullopt;
 }
 
 ValueFiles::Move ValueFiles::find_sparse_file(std::uint64_t generation,
@@ -523,9 +506,7 @@ bool ValueFiles::delete_unused_file() {
     std::erase_if(deleted_, [](const OpenFile& open) { return open.file.use_count() <= 1; });
     return has_shrunk;
   }
-  if (const std::string name = value_file_name(unused->first); directory_.contains(name)) {
-    directory_.remove(name);
-  }
+  directory_.remove(value_file_name(unused->first));
   deleted_.push_back(std::move(files_.extract(unused).mapped()));
   return true;
 }

@@ -112,15 +112,13 @@ class ValueFiles {
     bool is_complete = false;     // The pass has ended.
     std::string problem{};        // Empty if the disk has returned the right bytes.
     bool has_unreadable = false;  // Their cells say which values those are.
-    Move
-        endangered{};  // These survive in the page cache or the open file, or the error has passed.
+    Move endangered{};            // These survive in the page cache, or the error has passed.
   };
 
   // Reads about the next `bytes` from the disk itself.
   ScrubResult scrub(std::uint64_t bytes);
-  // Returns the next values of an open file that was deleted or replaced, about `bytes` of them.
-  // Skips those that are known to be damaged. Nothing more is appended to such a file.
-  ScrubResult find_displaced(std::uint64_t bytes);
+  // Returns the path of an open file that was deleted or replaced, if there is one.
+  std::optional<std::string> find_displaced_file() const;
 
   // Returns true if `bytes` can be written, and leave some space for the log.
   bool has_room(std::uint64_t bytes) const;

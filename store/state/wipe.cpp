@@ -9,9 +9,7 @@ void remove_stores(DataDirectory& directory) {
   ValueFiles(directory).delete_orphans();
   log::remove_damaged_files(directory);
   for (const char* file : store_files) {
-    if (directory.contains(file)) {
-      directory.remove(file);
-    }
+    directory.remove(file);
   }
 }
 

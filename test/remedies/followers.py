@@ -123,6 +123,24 @@ def restore_on_none(cluster, advice):
     put_directory_back(cluster, advice)
 
 
+def move_back(cluster, advice):
+    advice.says("move it back")
+    os.rename(advice.member.kept_copy, advice.member.directory)
+    wait_until("the recovery", lambda: advice.member.status()["disk_space"] == "enough")
+
+
+@for_the_cluster
+def save_last_copy(cluster, advice):
+    member, cluster.backup = advice.member, cluster.path("last.db")
+    wait_until("the loss of the leader", lambda: not member.status().get("leader"))
+    commands = advice.says("save a backup from this member with `(.*?)` or `(.*?)`, and restore that on all members")
+    cluster.give_up(*cluster.others(member))
+    for command in commands:
+        cluster.shell(f"{command} {cluster.backup}")
+    cluster.members = list(cluster.machines)
+    restore_cluster(cluster)
+
+
 def delete_damaged_file(cluster, advice):
     os.unlink(advice.says(r"(/\S+) is damaged.* delete this file"))
     advice.member.boot()

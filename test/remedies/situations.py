@@ -268,6 +268,37 @@ def only_member_lost_a_write(cluster):
     return Advice(member)
 
 
+def deleted_state(cluster):
+    member = cluster.form()[2]
+    member.file("state.db").unlink()
+    return Advice(member)
+
+
+def moved_directory(cluster):
+    member, = cluster.form(1)
+    os.rename(member.directory, member.kept_copy)
+    return Advice(member)
+
+
+def deleted_directories(cluster):
+    for member in cluster.form():
+        shutil.rmtree(member.directory)
+    return Advice(member)
+
+
+def forced_during_a_repair(cluster):
+    """The member has set its log aside, and the others are lost before it has received theirs."""
+    member = save_and_compact_log(cluster.form()[2])
+    member.write()
+    member.put(b"k", b"damaged entry")
+    member.terminate()
+    flip_in_files([member.file("raft.db")], b"damaged entry")
+    boot_until_it_opens(member, "runs").wait_exit()
+    cluster.stop()
+    member.boot(cluster.force_flag).write()
+    return Advice(member)
+
+
 def damaged_state(cluster):
     member = cluster.form()[2]
     member.terminate()

@@ -71,7 +71,7 @@ class LocalMember {
 
   // Starts to write the formation record again, and retries while the disk is full. Calls
   // `on_repaired` once the record is durable, unless a later call has replaced that function.
-  void repair_record(std::function<void()> on_repaired = {});
+  void repair_record(std::function<void()> on_repaired);
 
  private:
   formation::View view() const;

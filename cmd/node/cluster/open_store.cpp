@@ -232,8 +232,20 @@ class Opener {
     return std::nullopt;
   }
 
+  // Throws if the start would fail even with a new log, so that the old one stays in its place.
+  void require_start_without_log() {
+    require_reachable_listener();
+    listen_during([&] {
+      return store::state::verify_state(
+          directory_, damage_->remains->owner.identity, {}, options_.replica.store_memory_max);
+    });
+  }
+
   // No earlier readmission may count for this loss. The member may have voted in the leader's term.
   void repair(const formation::Report& leader) {
+    if (!damage_->remains->is_log_intact) {
+      require_start_without_log();
+    }
     const Incarnation lost =
         std::max(next_incarnation(), leader.configuration.find(options_.id)->min_incarnation);
     store::log::repair(directory_, *damage_->remains, lost, {leader.last_term, leader.node});
@@ -512,7 +524,9 @@ class Opener {
           {{"detail",
             "the repair of this member's log was unfinished, so the new cluster may lack writes "
             "that this member had acknowledged; the damaged log remains in " +
-                directory_.path_of("raft*.kept")}});
+                directory_.path_of("raft*.kept") +
+                "; to recover those writes, stop this member soon and run `graftd export "
+                "-salvage`"}});
     }
     stored_->recovered.lost_incarnation = {};
     stored_->recovered.damaged_incarnation = {};

@@ -228,6 +228,7 @@ void SnapshotWriterThread::submit_other(std::function<void()> task) {
 
 void SnapshotWriterThread::scrub(std::uint64_t bytes, const std::function<void(bool)>& done) {
   const auto step = [this, bytes, done] {
+    check_files();
     try {
       done(store_.scrub(bytes));
     } catch (const store::state::DamageError& error) {
@@ -241,6 +242,17 @@ void SnapshotWriterThread::scrub(std::uint64_t bytes, const std::function<void(b
   if (!worker_.submit(step, net::Worker::Priority::high)) {
     done(false);
   }
+}
+
+std::optional<std::string> SnapshotWriterThread::displaced_file() const {
+  const std::lock_guard lock(mutex_);
+  return displaced_file_;
+}
+
+void SnapshotWriterThread::check_files() {
+  std::optional<std::string> displaced = store_.find_displaced_file();
+  const std::lock_guard lock(mutex_);
+  displaced_file_ = std::move(displaced);
 }
 
 void SnapshotWriterThread::set_disk_short(bool is_short) {
@@ -266,6 +278,7 @@ void SnapshotWriterThread::write_and_report(const kv::SnapshotWrite& write) {
       done_({std::chrono::duration_cast<Duration>(elapsed), *bytes});
       return;
     }
+    check_files();
     if (can_be_given_up(write) && backoff > snapshot_backoff_min) {
       return done_({.lacks_space = true});
     }

@@ -150,7 +150,12 @@ class SnapshotWriterThread {
   // its inodes or a disk quota are used up. Thread-safe.
   bool is_blocked() const { return is_blocked_; }
 
+  // Returns StateStore::find_displaced_file() as of the latest scrub step or failed write.
+  // Thread-safe.
+  std::optional<std::string> displaced_file() const;
+
  private:
+  void check_files();
   // Writes and calls `done_`, retrying with backoff while the disk is full. Gives up at shutdown.
   void write_and_report(const kv::SnapshotWrite& write);
   // Runs the store's maintenance in steps until it is complete or other work arrives.
@@ -164,6 +169,8 @@ class SnapshotWriterThread {
   std::atomic<bool> is_blocked_ = false;
   std::atomic<bool> has_unfinished_maintenance_ = false;
   std::atomic<Index> saved_index_;
+  mutable std::mutex mutex_;
+  std::optional<std::string> displaced_file_;  // Guarded by `mutex_`.
   net::Worker worker_{{.thread_name = "graftd-state",
                        .max_queued = 1,
                        .scheduling = net::Worker::Scheduling::alternating}};

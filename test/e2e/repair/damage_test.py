@@ -107,8 +107,7 @@ class OwnCopy(DamageTest):
         for repairs, damage in enumerate([
                 lambda: flip_in_files(files(member, "raft*"), b"only in the log"),
                 lambda: flip_in_files([state], SMALL), lambda: flip_in_files([state], b"v/other"),
-                lambda: flip_bit(state, 0), lambda: os.truncate(state, 20_000), state.unlink,
-                lambda: files(member, "values-*")[0].unlink(),
+                lambda: flip_bit(state, 0), lambda: os.truncate(state, 20_000),
                 *(lambda name=name: flip_bit(member.data_file(name), 30)
                   for name in ("members", "identity", "incarnations")),
                 lambda: flip_bit(max(files(member, "raft*.db"), key=os.path.getsize), 59, 1)], 1):
@@ -139,12 +138,20 @@ class OwnCopy(DamageTest):
         self.assert_repaired_on_disk(member)
         self.assertIn("kvs", member.call("kv/range", key=b"k"))
 
-    def test_a_complete_log_replaces_a_damaged_state(self):
+    def test_the_salvage_recovers_a_damaged_or_missing_state_from_a_complete_log(self):
         member, = self.form(1, GRAFTD_TRAILING_LOGS="1000")
         member.kill()
-        flip_in_files(files(member, "state.db"), b"v/other")
+        state, = files(member, "state.db")
+        backup = os.path.join(self.cluster.directory, "salvaged.backup")
+        for damage in lambda: flip_in_files([state], b"v/other"), state.unlink:
+            damage()
+            member.start_as(GRAFTD).wait_exit()
+            self.assertIn("graftd export -salvage", member.last_log())
+            self.assertIn("Exported 4 keys", run("export", "-salvage", member.directory, backup).stdout)
+        self.assertIn("an old value", run("client", "get", "-from", backup, "-at", "2", "v/small").stdout)
+        member.restore(backup)
         self.cluster.run(GRAFTD)
-        self.assert_repaired_on_disk(member)
+        self.assert_repaired(member, 0)
 
 
 class OnlyCopy(DamageTest):
@@ -225,7 +232,7 @@ class OnlyCopy(DamageTest):
         files(first, "state.db")[0].unlink()
         first.start_as(GRAFTD)
         first.wait_log("not serving clients")
-        self.assertNotIn(200, [probe(first, path) for path in ("/v1/status", "/v1/members", "/v1/kv/last")])
+        self.assertEqual({probe(first, path) for path in ("/v1/status", "/v1/members", "/v1/kv/last")}, {503})
         self.cluster.run(GRAFTD, *others)
         first.wait_log("repaired this member")
 

@@ -1,6 +1,7 @@
 """Tests members that find their log or a small file damaged when they start."""
 
 import itertools
+import json
 import os
 import time
 import unittest
@@ -155,6 +156,32 @@ class DamagedLog(unittest.TestCase):
         member.boot(self.cluster.force_flag).write()
         self.assertIn("raft*.kept", member.last_log())
         self.assertEqual(member.file("raft.db.kept").read_bytes(), b"the last copy")
+
+    def test_a_start_that_cannot_succeed_sets_nothing_aside(self):
+        member = self.form()[2]
+        damage_log(member)
+        overwrite(member.file("state.db"))  # It has no snapshot yet, so only the log names the other members.
+        before = stored_files(member)
+        member.boot().wait_exit()
+        self.assertIn("Nothing was changed", member.last_log())
+        self.assertTrue(stored_files(member) == before)
+
+    def test_a_member_that_has_lost_its_users_answers_503_until_it_knows_them(self):
+        leader, other, member = self.form(NODE)
+        damage_log(member)
+        for each in (leader, other):  # They answer its queries, but it gets none of their entries.
+            each.boot("GRAFTD_CHAOS=true").header()
+            fault = json.dumps({"peer": member.name, "direction": "both", "cut": True})
+            self.assertEqual(each.request("PUT", "/chaos/links/member", fault).status // 100, 2)
+        wait_message(member.boot(), "started graftd")
+        for path in ("/v1/status", "/metrics"):
+            response = request(member.http_port, "GET", path)
+            self.assertEqual(response.status, 503, response.body)
+            self.assertIn(b"does not know its users yet", response.body)
+        self.assertNotIn("certificate", self.cluster.attempt("graftd client status").stdout)
+        for each in (leader, other):
+            each.request("DELETE", "/chaos/links/member")
+        self.assert_readmitted(member)
 
     def test_an_unknown_format_and_an_inaccessible_file_are_not_damage(self):
         member = self.form()[2].halt()

@@ -1,54 +1,29 @@
-"""Tests a member whose open files are deleted or replaced between two scrubs."""
+"""Tests a member whose open files are deleted or replaced while it runs. test/remedies follows its advice."""
 
 import os
-import re
 import shutil
 import subprocess
+import time
 
-from e2e.repair.damage_test import PAIRS, DamageTest, client_status, files, run, wait_saved
+from e2e.repair.damage_test import DamageTest, client_status, files, probe, run, wait_saved
 from e2e.storage.large_values import post, status
-from harness import GRAFTD, gateway, wait_until
+from harness import GRAFTD, etcdctl_output, require_program, wait_until
+
+WARNING = "data was deleted or moved"
 
 
 def replace_with_copy(path):
     os.rename(shutil.copy(path, f"{path}.copy"), path)
 
 
-class DeletedFiles(DamageTest):
+def listing(member):
+    return {path.name: path.stat().st_ino for path in files(member, "*")}
+
+
+class OnlyMember(DamageTest):
     def setUp(self):
         self.member, = self.form(1, "0s")
-
-    def assert_written_again(self, pattern):
-        for repairs, damage in enumerate((os.unlink, replace_with_copy), 1):
-            wait_saved(self.member)
-            damage(max(files(self.member, pattern), key=os.path.getsize))
-            self.assert_repaired_on_disk(self.member, repairs)
-
-    def test_the_log_is_written_again(self):
-        self.assert_written_again("raft*.db")
-
-    def test_the_state_is_written_again(self):
-        self.assert_written_again("state.db")
-
-    def test_the_record_of_fsynced_writes_is_written_again(self):
-        path = self.member.data_file("synced")
-        os.unlink(path)
-        wait_until("the new file", lambda: os.path.exists(path))
-
-    def test_a_large_value_file_is_written_again_in_one_repair(self):
-        for number in range(10):
-            self.member.put(b"large/%d" % number, os.urandom(500_000))
-        self.assert_written_again("values-*")
-
-    def test_a_write_to_a_replaced_log_survives_a_crash(self):
-        self.member.terminate()
-        self.member.environment["GRAFTD_SNAPSHOT_THRESHOLD"] = "1000"
-        self.cluster.run(GRAFTD, self.member)
-        replace_with_copy(self.member.data_file("raft.db-wal"))
-        self.member.put(b"acknowledged")
-        self.member.kill()
-        self.cluster.run(GRAFTD, self.member)
-        self.assertIn("kvs", self.member.call("kv/range", key=b"acknowledged"))
+        wait_saved(self.member)
 
     def assert_refuses_writes(self):
         wait_until("the finding", lambda: "cannot write to its data directory" in client_status(self.member).stdout)
@@ -56,16 +31,55 @@ class DeletedFiles(DamageTest):
         for path in ("kv/put", "kv/deleterange"):
             self.assertNotEqual(post(self.member, path, key=b"last").status, 200)
 
-    def test_a_member_without_its_directory_stays_up_for_a_backup(self):
-        shutil.rmtree(self.member.directory)
-        self.assertNotEqual(post(self.member, "kv/put", key=b"lost").status, 200)
-        self.assert_refuses_writes()
+    def assert_offers_a_backup(self):
+        self.assert_repaired(self.member, 0)
         backup = os.path.join(self.cluster.directory, "last.backup")
-        run("client", "-endpoints", f"127.0.0.1:{self.member.http_port}", "snapshot", "save", backup).check_returncode()
+        etcdctl_output(self.member.client_address, "snapshot", "save", backup)
         self.member.terminate()
         self.member.restore(backup)
         self.cluster.run(GRAFTD, self.member)
         self.assert_repaired(self.member, 0)
+
+    def check(self, damage, pattern):
+        path = max(files(self.member, pattern), key=os.path.getsize)
+        damage(path)
+        before = listing(self.member)
+        self.assert_refuses_writes()
+        self.assertIn(str(path), self.member.last_log())
+        self.assertEqual(listing(self.member), before)
+        self.assert_offers_a_backup()
+
+    def test_a_deleted_log_ends_the_writes(self):
+        self.check(os.unlink, "raft*.db")
+
+    def test_a_deleted_state_ends_the_writes(self):
+        self.check(os.unlink, "state.db")
+
+    def test_a_replaced_value_file_ends_the_writes(self):
+        self.check(replace_with_copy, "values-*")
+
+    def test_no_write_to_a_replaced_log_is_acknowledged(self):
+        replace_with_copy(self.member.data_file("raft.db-wal"))
+        self.assertNotEqual(post(self.member, "kv/put", key=b"lost").status, 200)
+        self.assert_refuses_writes()
+
+    def test_a_stop_keeps_the_writes_in_a_wal_whose_database_was_replaced(self):
+        self.member.terminate()
+        self.member.environment["GRAFTD_SNAPSHOT_THRESHOLD"] = "1000"
+        self.cluster.run(GRAFTD, self.member)
+        self.member.put(b"acknowledged")
+        replace_with_copy(self.member.data_file("raft.db"))
+        self.member.terminate()
+        self.cluster.run(GRAFTD, self.member)
+        self.assertIn("kvs", self.member.call("kv/range", key=b"acknowledged"))
+
+    def test_a_new_directory_is_left_empty(self):
+        shutil.rmtree(self.member.directory)
+        os.makedirs(self.member.data_file(""))
+        self.assertNotEqual(post(self.member, "kv/put", key=b"lost").status, 200)
+        self.assert_refuses_writes()
+        self.assertEqual(listing(self.member), {})
+        self.assert_offers_a_backup()
 
     def test_writes_resume_when_the_directory_is_moved_back(self):
         directory = self.member.directory
@@ -78,23 +92,31 @@ class DeletedFiles(DamageTest):
         self.member.put(b"again")
         self.assert_repaired_on_disk(self.member, 0)
 
+    def test_a_failed_stat_is_no_deletion(self):
+        calls = "statx,newfstatat"
+        trace = os.path.join(self.cluster.directory, "trace")
+        names = [f"-P{name}" for name in (*listing(self.member), self.member.data_file("state.db"))]
+        with subprocess.Popen([require_program("strace"), "-f", "-o", trace, "-p", str(self.member.process.pid),
+                               *names, f"--trace={calls}", f"--inject={calls}:error=ESTALE"]) as strace:
+            time.sleep(2.5)  # The member checks each file once a second.
+            self.member.put(b"meanwhile")
+            strace.terminate()
+        with open(trace, encoding="utf-8") as lines:
+            self.assertIn("ESTALE", lines.read())
+        self.assertNotRegex(self.member.last_log(), f"{WARNING}|damaged")
+        self.assert_repaired_on_disk(self.member, 0)
 
-class DeletedDirectories(DamageTest):
-    def test_all_members_write_their_data_again_when_the_operator_follows_the_hint(self):
-        members = self.form(3, "0s")
-        for member in members:
-            wait_saved(member)
-            shutil.rmtree(member.directory)
-        commands = [wait_until("the hint", lambda: re.search("`(mkdir .*?)`", member.last_log()))[1]
-                    for member in members]
-        for command in commands:
-            subprocess.run(command, shell=True, check=True)
-        for member in members:
-            wait_until("the values", lambda: files(member, "values-*"))
-            wait_until("a write", lambda: post(member, "kv/put", key=b"again").status == 200)
-        self.cluster.stop()
-        self.cluster.run(GRAFTD)
-        for member in members:
-            self.assertIn("kvs", member.call("kv/range", key=b"again"))
-            for key, value in PAIRS.items():
-                self.assertEqual(member.call("kv/range", key=key)["kvs"][0]["value"], gateway.b64(value))
+
+class OneOfThree(DamageTest):
+    def test_a_member_sends_its_clients_away_only_while_the_others_go_on(self):
+        member, *others = self.form(3, "0s")
+        shutil.rmtree(member.directory)
+        wait_until("a write", lambda: post(others[0], "kv/put", key=b"later").status == 200)
+        wait_until("the refusal", lambda: b"cannot store the entries" in post(member, "kv/range", key=b"last").body)
+        self.assertEqual([probe(member, path) for path in ("/readyz", "/livez")], [503, 200])
+        for other in others:
+            other.kill()
+        wait_until("a local read", lambda: post(member, "kv/range", key=b"last", serializable=True).status == 200)
+        backup = os.path.join(self.cluster.directory, "last.backup")
+        etcdctl_output(member.client_address, "snapshot", "save", backup)
+        self.assertIn("a small value", run("client", "get", "-from", backup, "v/small").stdout)

@@ -5,6 +5,7 @@ find no damage after a SIGKILL. Other files have the cases that need a special d
 
 * scrub_test.py: damage beneath the page cache, in every file
 * fetch_test.py: a nearly full volume, and read errors that pass on a single member
+* deleted_files_test.py: files that are deleted under a running member, which it does not repair
 * damage_test.py: the log of a single member, damaged memory, and divergence
 """
 
@@ -56,16 +57,16 @@ EXITS = "does not start"
 TABLE = [
     # Part, damage, and the outcomes for a running and for a stopped member.
     ("values", zeroed, SERVES, SERVES),
-    ("values", deleted, SERVES, SERVES),
+    ("values", deleted, None, SERVES),
     ("values", truncated, SERVES, SERVES),
     ("values", unreadable, SERVES, SERVES),
     ("state", zeroed, SERVES, WAITS),
-    ("state", deleted, SERVES, WAITS),
+    ("state", deleted, None, WAITS),
     ("state", truncated, SERVES, WAITS),
     ("state", unreadable, SERVES, WAITS),
     ("state_header", unreadable, SERVES, WAITS),
     ("log", zeroed, SERVES, READMITTED),
-    ("log", deleted, SERVES, READMITTED),
+    ("log", deleted, None, READMITTED),
     ("log", truncated, SERVES, READMITTED),
     ("log", unreadable, SERVES, READMITTED),
     ("identity", zeroed, SERVES, READMITTED),
@@ -142,7 +143,8 @@ class Outcomes(DamageTest):
 
 
 def add_row(name, damage, running, stopped, victims=1):
-    setattr(Outcomes, f"test_{name}_while_running", lambda self: self.check(damage, True, [running] * victims))
+    if running:
+        setattr(Outcomes, f"test_{name}_while_running", lambda self: self.check(damage, True, [running] * victims))
     setattr(Outcomes, f"test_{name}_while_stopped", lambda self: self.check(damage, False, [stopped] * victims))
 
 

@@ -13,6 +13,9 @@ namespace {
 constexpr const char* last_copy_rule = "no step destroys an intact copy of a needed value";
 
 kv::Snapshot recover_copy(const MemoryDisk& disk, const raft::Identity& owner) {
+  if (disk.find("state.db") == nullptr) {
+    return {};  // The node has never started.
+  }
   MemoryDisk copy(0);
   for (const auto& [name, file] : disk.files()) {
     if (!name.starts_with("raft")) {

@@ -16,6 +16,7 @@ struct ValueStore {
   explicit ValueStore(std::uint64_t seed = 1) : disk(seed) {
     sim::install_memory_vfs(seed);
     source.state.make_cell = store::values::make_cell;
+    store::state::create_state_database(directory, {.node = node0});
     store = StateStore::open(directory, {.node = node0}, {});
   }
 

@@ -1,6 +1,7 @@
 #include "store/state/salvage.hpp"
 
 #include "core/random.hpp"
+#include "store/log/repair.hpp"
 #include "test/store/scratch.hpp"
 #include "test/store/state/source_state.hpp"
 
@@ -80,6 +81,14 @@ class StoppedNode {
     for (std::size_t at = 0; (at = bytes.find(text, at)) != std::string::npos;) {
       bytes[at] ^= 1;
     }
+  }
+
+  // Sets the log aside, as the repair of a damaged one does, and returns the new, empty log.
+  store::log::LogStore replace_log(store::DataDirectory& directory) const {
+    store::log::Remains remains = store::log::read_remains(directory).value();
+    remains.is_log_intact = false;
+    store::log::repair(directory, remains, {9}, {{3}, node0});
+    return store::log::LogStore::open(directory, node0);
   }
 
   store::state::FinalState read() const {
@@ -206,6 +215,70 @@ TEST_CASE("a damaged state.db loses nothing while the log is complete") {
   node.damage("state.db", "second value");
   CHECK(node.salvage().store.digest() == node.source.state.digest());
   CHECK(node.losses.size() == 1);
+}
+
+TEST_CASE("a log that a repair has set aside is salvaged") {
+  bool compacts_log = true;
+  bool has_state = true;
+  SUBCASE("beside a snapshot") {}
+  SUBCASE("alone") { compacts_log = has_state = false; }
+  StoppedNode node(compacts_log);
+  {
+    store::DataDirectory directory(node.path);
+    node.replace_log(directory);
+  }
+  node.files = read_files(node.path);
+  if (!has_state) {
+    node.files.erase("state.db");
+  }
+  CHECK(node.salvage().store.digest() == node.source.state.digest());
+  node.files.erase("raft.db");  // The repair was interrupted.
+  node.files.erase("raft.db-wal");
+  CHECK(node.salvage().store.digest() == node.source.state.digest());
+}
+
+TEST_CASE("a log that was set aside does not override that of a later leader") {
+  StoppedNode node;
+  {
+    store::DataDirectory directory(node.path);
+    store::state::Stores stores = store::state::open_stores(directory, node.replace_log(directory));
+    const kv::Put put{{{"rewritten", "from the leader"}}};
+    stores.log.write({.entries = {entry_after(stores.log.base(), {3}, kv::encode_command(put))}});
+  }
+  node.files = read_files(node.path);
+  const Values values = values_of(node.salvage().store);
+  CHECK(values.at("rewritten") == "from the leader");
+  CHECK_FALSE(values.contains("last"));
+}
+
+TEST_CASE("the writes in a kept log are salvaged, and those of the forced cluster prevail") {
+  StoppedNode node;
+  {
+    store::DataDirectory directory(node.path);
+    store::state::Stores stores = store::state::open_stores(directory, node.replace_log(directory));
+    REQUIRE(store::log::keep_damaged_files(directory));
+    std::vector<Entry> entries;
+    for (const kv::Command& command :
+         std::vector<kv::Command>{kv::Noop{},
+                                  kv::BumpRevision{.amount = 1000},
+                                  kv::Txn{{{.range = kv::single_key_range("rewritten"),
+                                            .value = "first value of rewritten"}},
+                                          {kv::PutOp{"rewritten", "after the force"}},
+                                          {}},
+                                  kv::Delete{"kept"}}) {
+      const Position last = entries.empty() ? stores.log.base() : position_of(entries.back());
+      entries.push_back(entry_after(last, {3}, kv::encode_command(command)));
+    }
+    stores.log.write({.entries = entries});
+  }
+  node.files = read_files(node.path);
+  Values expected = values_of(node.source.state);
+  expected["rewritten"] = "after the force";
+  expected.erase("kept");
+  const store::state::FinalState result = node.salvage();
+  CHECK(values_of(result.store) == expected);
+  CHECK(result.store.revisions().current.value < 1100);
+  CHECK(node.reports("lacked 5 writes that are intact in raft*.kept; 4 of them"));
 }
 
 TEST_CASE("a damaged log entry is skipped, and the later ones keep their revisions") {

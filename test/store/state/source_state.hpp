@@ -4,6 +4,7 @@
 #include "core/kv/snapshot_reader.hpp"
 #include "store/database_file.hpp"
 #include "store/log/log.hpp"
+#include "store/state/recovery.hpp"
 #include "store/state/state.hpp"
 #include "store/state/tables.hpp"
 #include "test/store/scratch.hpp"
@@ -92,6 +93,9 @@ struct NodeDirectory {
 
   // Opens or creates the state store. `base` is the position through which the log is compacted.
   store::state::StateStore open_state(Position base = {}) {
+    if (!directory.contains("state.db") && base.index == Index{}) {
+      store::state::create_state_database(directory, identity);
+    }
     return store::state::StateStore::open(directory, identity, base);
   }
 
