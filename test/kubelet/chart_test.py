@@ -1,6 +1,7 @@
 """Runs the commands of docs/operations/helm.md under real kubelets, while a client writes through the Service."""
 
 import base64
+import concurrent.futures
 import contextlib
 import datetime
 import json
@@ -103,12 +104,17 @@ def log_of(pod):
     return attempt(run, "kubectl", "logs", pod)
 
 
+def uids(*objects):
+    return {item["metadata"]["uid"] for item in get(*objects)["items"]}
+
+
 @pytest.fixture
-def release(cluster, request, tmp_path):
+def release(cluster, slow_api_url, request, tmp_path):
     namespace = f"test-{uuid.uuid4().hex[:6]}"
     (tmp_path / "container").symlink_to(REPOSITORY / "container")
     os.environ["KUBECONFIG"] = str(tmp_path / "kubeconfig")
     run("cp", cluster.kubeconfig, os.environ["KUBECONFIG"])
+    run("kubectl", "config", "set-cluster", "kubernetes", f"--server={slow_api_url}")
     run("kubectl", "create", "namespace", namespace)
     run("kubectl", "label", "namespace", namespace, "pod-security.kubernetes.io/enforce=restricted")
     run("kubectl", "config", "set-context", "--current", f"--namespace={namespace}")
@@ -176,7 +182,7 @@ def test_losing_the_first_volume_right_after_growing(release):
     with release.under_writes():
         release.follow("--set replicas=3")
         wait("the new voters", lambda: attempt(release.roles) == ["voter"] * 3)
-        release.follow("delete pvc/data-graftd-0")
+        release.follow("pvc/data-graftd-0")
         show_flags = ("kubectl", "exec", "graftd-0", "--", "cat", "/proc/1/cmdline")
         assert "graftd-2." in wait("the new pod", lambda: attempt(run, *show_flags))
 
@@ -197,7 +203,8 @@ def test_growing_and_enabling_tls_at_once_stalls_until_the_first_pod_is_deleted(
 def test_growing_by_reinstalling(release):
     release.install("replicas=1")
     with release.under_writes():
-        release.shell("helm uninstall --wait --cascade=foreground graftd")
+        release.follow("helm uninstall")
+        assert not get("statefulsets,pods")["items"]
         release.install()
 
 
@@ -231,7 +238,8 @@ def test_restarting_all_members_at_new_addresses(release):
         pod = get("pod/graftd-0")
         probe = pod["spec"]["containers"][0]["livenessProbe"]["httpGet"]
         run("curl", "-fsS", f"http://{pod['status']['podIP']}:11000{probe['path']}")
-        release.shell("kubectl delete pod graftd-0")
+        release.shell("kubectl scale --replicas=0 statefulset/graftd")
+        release.shell("kubectl wait --for=delete --timeout=2m pod --all")
         release.shell("kubectl scale --replicas=3 statefulset/graftd")
 
 
@@ -239,7 +247,9 @@ def test_replacing_a_lost_volume(release):
     release.install()
     release.wait_for_voters()
     with release.under_writes():
-        release.follow("delete pvc/data-graftd-0")
+        old = uids("pvc/data-graftd-0", "pod/graftd-0")
+        release.follow("pvc/data-graftd-0")
+        assert not old & uids("pvc,pods")
 
 
 def test_giving_up_a_node(cluster, release):
@@ -257,7 +267,7 @@ def test_giving_up_a_node(cluster, release):
             release.shell(f"NODE={node.name}\n" + release.block("kubectl taint"))
             wait("a new pod", lambda: "Pending" in attempt(run, "kubectl", "get", "pod", lost))
             release.shell(release.block("graftd client leader").replace("graftd-1", other))
-            release.shell(release.block("delete pvc/data-graftd-0").replace("graftd-0", lost))
+            release.shell(release.block("pvc/data-graftd-0").replace("graftd-0", lost))
         finally:
             # The node returns in the role of a spare one.
             attempt(run, "kubectl", "taint", "node", node.name, "node.kubernetes.io/out-of-service-")
@@ -271,10 +281,13 @@ def test_moving_a_data_directory_aside(release):
         # A member refuses to start on a directory of an earlier format.
         release.shell("kubectl exec graftd-0 -- sh -c 'cd /var/lib/graftd/data/member; "
                       "rm -f snap/db; mkdir -p snap/db; touch snap/db/README'")
-        release.shell("kubectl delete --now pod/graftd-0")
+        release.shell("kubectl delete --now --wait=false pod/graftd-0")
         wait("the refusal", lambda: "no longer reads" in log_of("graftd-0"))
-        for step in ("kubectl logs graftd-0", "kubectl debug", "flock", "--now pod/rescue"):
+        for step in ("kubectl logs graftd-0", "kubectl debug", "flock"):
             release.follow(step)
+        old = uids("pod/rescue", "pod/graftd-0")
+        release.follow("--now pod/rescue")
+        assert not old & uids("pods")
     release.shell("kubectl exec graftd-0 -- test -f /var/lib/graftd/data.old/member/raft.db")
 
 
@@ -293,9 +306,20 @@ def test_recovering_from_a_lost_quorum(release, survivor, others):
         pass
     assert set(writer.acknowledged) <= release.read()
     old_id = cluster_id()
-    release.shell(f"OLD_ID={old_id}\n" + adapted("-confirm-force"))
+    # At first, only the survivor's node is left, and a new pod must not take it.
+    lost_nodes = f"--selector=kubernetes.io/hostname!={get('pod', survivor)['spec']['nodeName']}"
+    run("kubectl", "cordon", lost_nodes)
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        try:
+            steps = f"OLD_ID={old_id}\n" + adapted("pvc/data-graftd-{1,2}") + adapted("-confirm-force")
+            recovery = pool.submit(release.shell, steps)
+            wait("two pods without a node", lambda: run("kubectl", "get", "pods").count("Pending") >= 2)
+            time.sleep(20)  # Commands that do not wait for the nodes stop the survivor meanwhile.
+        finally:
+            run("kubectl", "uncordon", lost_nodes)
+        recovery.result()
     new_id = cluster_id()
-    release.wait_for_voters()  # Every member has now started with the flag.
+    release.wait_for_voters()
     with release.under_writes():
         assert set(writer.acknowledged) <= release.read()
         release.follow("extraArgs=[]")

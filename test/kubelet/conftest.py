@@ -7,6 +7,7 @@ import pytest
 
 from harness import graftd
 from kubelet.cluster import Cluster
+from kubelet.slow_api import slow_api
 
 
 def print_logs(directory):
@@ -29,3 +30,9 @@ def cluster(request):
     request.addfinalizer(report)
     started.start()
     return started
+
+
+@pytest.fixture(scope="session")
+def slow_api_url(cluster):
+    with slow_api(cluster.kubeconfig) as url:
+        yield url

@@ -3,15 +3,18 @@
 import base64
 import json
 import re
+import shlex
 import shutil
 import ssl
 import urllib.request
 
 from compat.commands import run, yaml
+from harness import REPOSITORY
 from kubelet import images
 from kubelet.cluster import apply, attempt, wait
 from kubelet.writer import Writer
 
+GUIDE = REPOSITORY / "docs/guides/migrating-from-etcd.md"
 MANIFEST = "/etc/kubernetes/manifests/etcd.yaml"
 DATA = "/var/lib/etcd"
 PKI = "/etc/kubernetes/pki"
@@ -119,7 +122,8 @@ def move_to_graftd(nodes):
 def move_to_etcd(nodes):
     for node in nodes:
         node.path(MANIFEST).unlink()
-    wait("the end of all members", lambda: not any(runs(node, "graftd etcd") for node in nodes))
+    list_members = shlex.split(re.search(r"`(pgrep .*?)`", GUIDE.read_text())[1])
+    wait("the end of all members", lambda: not any(attempt(node.run, *list_members) for node in nodes))
     exports = {}
     for node in nodes:
         path = node.directory / "export.db"
