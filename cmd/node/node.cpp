@@ -7,6 +7,7 @@
 #include "cmd/node/cluster/etcd_directory.hpp"
 #include "cmd/node/cluster/open_store.hpp"
 #include "cmd/node/monitoring/run_history.hpp"
+#include "cmd/node/options/addresses.hpp"
 #include "cmd/node/options/certificates.hpp"
 #include "cmd/node/options/sizing.hpp"
 #include "cmd/node/preflight/preflight.hpp"
@@ -105,6 +106,10 @@ int run_node(const Options& initial_options) {
     logging::initialize(options.id.text, options.log_level, options.log_format);
     if (!unrelated_files.empty()) {
       logging::log_warning("data directory problem", {{"detail", unrelated_files}});
+    }
+    if (options.listed_name != Options::ListedName::unused &&
+        is_registered_at_ip_address(options, directory)) {
+      advertise_ip_address(options);  // Its peers and clients may not resolve the name.
     }
     raise_fd_limit(options);
     load_certificates(options);

@@ -286,6 +286,15 @@ def deleted_directories(cluster):
     return Advice(member)
 
 
+def no_member_has_a_state(cluster):
+    members = cluster.form()
+    cluster.stop()
+    for member in members:
+        member.file("state.db").unlink()
+    cluster.boot()
+    return Advice(members[0])
+
+
 def forced_during_a_repair(cluster):
     """The member has set its log aside, and the others are lost before it has received theirs."""
     member = save_and_compact_log(cluster.form()[2])

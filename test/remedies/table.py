@@ -46,6 +46,7 @@ REMEDIES = [
     Row("because it may have the last copy", when.deleted_state, do.replace_member),
     Row("because it may have the last copy", when.moved_directory, do.move_back),
     Row("because it may have the last copy", when.deleted_directories, do.save_last_copy),
+    Row("If no member has intact data", when.in_status(when.no_member_has_a_state), do.export_this_member, only=NODE),
     Row("to recover those writes", when.forced_during_a_repair, do.export_this_member),
     Row("or else overwrite or delete these keys", when.damaged_value, do.overwrite_and_compact),
     Row("start an intact member; if there is none", when.damaged_value_that_an_entry_compares, do.export_this_member),

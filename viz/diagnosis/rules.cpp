@@ -1625,7 +1625,9 @@ class RuleEvaluation {
     } else {
       finding.advice =
           "The repair is automatic. If it does not finish, check that all voters run and that the "
-          "disk has room.";
+          "disk has room. If no member has intact data, stop all of them, and restore the file "
+          "that "
+          "`graftd export -salvage` writes.";
     }
     add(std::move(finding), 0, *report.incident_age_us);
   }

@@ -651,6 +651,26 @@ bool has_store_files(const std::string& member_directory) {
   });
 }
 
+bool is_registered_at_ip_address(const Options& options, const store::DataDirectory& directory) {
+  const Record record = require_finished_restore(directory, read_or_assume_record(directory));
+  if (record.stage == Record::Stage::restored || record.has_obsolete_store() ||
+      !store::log::LogStore::exists(directory)) {
+    return false;
+  }
+  const auto remains = store::log::read_remains(directory, loadable_log_bytes(options));
+  if (!remains) {
+    return false;
+  }
+  const formation::View view = view_of_remains(directory, *remains);
+  const Member* self = view.configuration.find(options.id);
+  if (self == nullptr || self->storage_id != view.storage_id) {
+    return false;
+  }
+  const auto parsed = parse_host_port(self->raft_address);
+  const auto* address = std::get_if<HostPort>(&parsed);
+  return address != nullptr && cli::is_ip_address(address->host);
+}
+
 std::string claim_directory(store::DataDirectory& directory) {
   if (!store::log::LogStore::exists(directory)) {
     write_record(directory, read_record(directory));

@@ -34,6 +34,10 @@ void write_record(store::DataDirectory& directory, const formation::Record& reco
 // Returns true if `member_directory` has a log or a part of one.
 bool has_store_files(const std::string& member_directory);
 
+// Returns true if `directory` is that of a member whose registered peer address is an IP address.
+// Reads the log. Throws store::StoreError.
+bool is_registered_at_ip_address(const Options& options, const store::DataDirectory& directory);
+
 // Makes `directory` graftd's before a store is written or opened: fences it (store/etcd/fence.hpp)
 // and restricts its permissions. A record is always written before the fence. Returns a warning or
 // an empty string. Throws store::StoreError.

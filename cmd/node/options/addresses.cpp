@@ -31,17 +31,9 @@ std::optional<std::string> find_own_name(const HostPort& client, const Options& 
   return names.size() == 1 ? std::optional(*names.begin()) : std::nullopt;
 }
 
-// Returns the host to advertise to peers if -raddr names none. A name is best, because it outlasts
-// the machine's IP address. On a machine with several addresses, prefers the source address of the
-// route to the first -join address, because the first local address may be the same on every
-// machine (Vagrant's 10.0.2.15).
-std::string choose_advertised_host(const HostPort& client, Options& options) {
-  if (options.loopback_only) {
-    return cli::loopback_address;
-  }
-  if (const std::optional<std::string> name = find_own_name(client, options)) {
-    return *name;
-  }
+// On a machine with several addresses, prefers the source address of the route to the first -join
+// address, because the first local address may be the same on every machine (Vagrant's 10.0.2.15).
+std::string choose_ip_address(Options& options) {
   const std::vector<std::string> local_addresses = cli::reachable_addresses();
   if (local_addresses.empty()) {
     options.warnings.emplace_back(
@@ -60,6 +52,21 @@ std::string choose_advertised_host(const HostPort& client, Options& options) {
         chosen));
   }
   return chosen;
+}
+
+// Returns the host to advertise to peers if -raddr names none. A name is best, because it outlasts
+// the machine's IP address.
+std::string choose_advertised_host(const HostPort& client, Options& options) {
+  if (options.loopback_only) {
+    return cli::loopback_address;
+  }
+  const std::optional<std::string> name = find_own_name(client, options);
+  if (!name) {
+    return choose_ip_address(options);
+  }
+  options.listed_name = is_unspecified(client.host) ? Options::ListedName::for_peers_and_clients
+                                                    : Options::ListedName::for_peers;
+  return *name;
 }
 
 // Throws unless the peer addresses are loopback. That includes -join and -peers, because a member
@@ -188,6 +195,18 @@ void set_addresses(const AddressFlags& flags, Options& options) {
         "-haddr and -raddr both use port {}; the client and peer addresses need different ports",
         peer.port));
   }
+}
+
+void advertise_ip_address(Options& options) {
+  const std::string host = choose_ip_address(options);
+  options.raft_advertised.host = host;
+  if (options.raft_listen.front().flag == "-raddr") {
+    options.raft_listen.front().address.host = host;
+  }
+  if (options.listed_name == Options::ListedName::for_peers_and_clients) {
+    options.http_advertised.host = host;
+  }
+  options.listed_name = Options::ListedName::unused;
 }
 
 bool is_own_host(const std::string& host, const HostPort& client, const NodeId& id) {

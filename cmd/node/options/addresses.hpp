@@ -31,6 +31,9 @@ struct AddressFlags {
 // if an address would accept remote connections without TLS although `insecure` is not set.
 void set_addresses(const AddressFlags& flags, Options& options);
 
+// Replaces the node's name from -peers with the machine's IP address; see Options::listed_name.
+void advertise_ip_address(Options& options);
+
 // Returns true if `host`, from -peers, names the node `id` with the client address `client`. That
 // includes the node's ID and the machine's host name, with any domain. Does not resolve names.
 bool is_own_host(const std::string& host, const HostPort& client, const NodeId& id);

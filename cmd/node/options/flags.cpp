@@ -279,7 +279,7 @@ std::vector<Row> address_rows(Flags& flags, Options& options) {
       {"raddr",
        text(flags.addresses.raddr, "HOST:PORT"),
        "peer address to advertise for Raft traffic (default 127.0.0.1:12000; with -certs or "
-       "-insecure, port 12000 on this node's name in -peers, on the local IPv4 address used to "
+       "-insecure, port 12000 on a new node's name in -peers, on the local IPv4 address used to "
        "reach -join, or else on the first "
        "local IPv4 address)",
        "--initial-advertise-peer-urls",

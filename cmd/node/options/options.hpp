@@ -101,6 +101,9 @@ struct Options {
   HostPort http_advertised;
   // The peer address that this node advertises to the cluster.
   HostPort raft_advertised;
+  // Which of these two have the node's name from -peers because no flag gives them a host.
+  enum class ListedName : std::uint8_t { unused, for_peers, for_peers_and_clients };
+  ListedName listed_name = ListedName::unused;
   // All advertised URLs, beginning with those of the two addresses above. They may be empty unless
   // initial_cluster is set.
   std::vector<std::string> client_urls;

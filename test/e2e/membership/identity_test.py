@@ -96,13 +96,16 @@ class AddressChanges(unittest.TestCase):
 class Names(unittest.TestCase):
     """The members have the settings of the deployment guide. A private hosts file stands for DNS."""
 
-    def form(self):
+    def form(self, by_name=True):
         self.cluster = self.enterContext(Cluster(3, flags=["-insecure"]))
         self.hosts = pathlib.Path(self.cluster.directory, "hosts")
         self.hosts.write_text("127.0.0.1 node0.example node1.example node2.example\n")
         self.peers = ",".join(f"{node.id}.example:{node.http_port}" for node in self.cluster.nodes)
-        for node in self.cluster.nodes:
-            self.start(node)
+        if by_name:
+            for node in self.cluster.nodes:
+                self.start(node)
+        else:
+            self.cluster.start()
         self.cluster.wait_voters(3)
         return self.cluster.nodes
 
@@ -117,6 +120,20 @@ class Names(unittest.TestCase):
     def test_new_members_register_the_names_in_their_peer_list(self):
         nodes = self.form()
         self.assertEqual(registered(nodes[0]), {node.id: f"{node.id}.example:{node.raft_port}" for node in nodes})
+
+    @in_own_network
+    def test_members_that_have_registered_ip_addresses_keep_them_until_raddr_has_a_name(self):
+        nodes = self.form(by_name=False)
+        for node in nodes:
+            node.terminate()
+            self.start(node).wait_for("the start", node.status)
+        self.assertEqual(self.cluster.wait_leader().put("k", "v").status, 200)
+        for node in nodes:
+            self.assertEqual(node.request("GET", "/version").json()["raft_address"], peer_address(node))
+        self.assertEqual(registered(nodes[0]), {node.id: peer_address(node) for node in nodes})
+        nodes[1].terminate()
+        self.start(nodes[1], "127.0.0.1")
+        wait_until("the name", lambda: registered(nodes[0]).get("node1") == f"node1.example:{nodes[1].raft_port}")
 
     @in_own_network
     def test_writes_resume_before_dns_leads_to_the_restarted_members(self):
