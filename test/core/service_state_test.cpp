@@ -19,6 +19,8 @@ const std::map<ServiceState, ServiceFacts> examples = {
     {ServiceState::degraded, {.condition = Condition::degraded}},
     {ServiceState::starting, {.is_store_open = false}},
     {ServiceState::stopping, {.is_stopping = true}},
+    {ServiceState::log_unwritable,
+     {.disk_space = DiskSpace::none, .lacks_committed_entries = true}},
     {ServiceState::blocked, {.is_entry_blocked = true}},
     {ServiceState::awaiting_leader,
      {.has_recovered = false, .leader_contact = LeaderContact::lost}},
@@ -41,7 +43,8 @@ const std::map<ServiceState, ServiceFacts> examples = {
 
 }  // namespace
 
-TEST_CASE("only damage closes gRPC, and does so whatever else applies") {
+TEST_CASE(
+    "only damage and an unwritable log close gRPC, and damage does so whatever else applies") {
   for (const ServiceState state : all_service_states()) {
     CAPTURE(name_of(state));
     CHECK(parse_service_state(name_of(state)) == state);
@@ -49,13 +52,27 @@ TEST_CASE("only damage closes gRPC, and does so whatever else applies") {
     const Service service = assess_service(facts);
     CHECK(service.state() == state);
     CHECK((service.connections() == ConnectionPolicy::refuse) ==
-          (facts.condition > Condition::degraded));
+          (facts.condition > Condition::degraded || facts.lacks_committed_entries));
 
     facts.condition = Condition::excluded;
     CHECK(assess_service(facts).state() == ServiceState::excluded);
     CHECK(assess_service(facts).connections() == ConnectionPolicy::refuse);
     CHECK_FALSE(assess_service(facts).is_serving());
   }
+}
+
+TEST_CASE("a member without space sends clients away only while a leader goes on without it") {
+  const auto refuses = [](DiskSpace space, bool lacks_entries, LeaderContact contact) {
+    return assess_service({.leader_contact = contact,
+                           .disk_space = space,
+                           .lacks_committed_entries = lacks_entries})
+        .refuses_clients();
+  };
+  CHECK(refuses(DiskSpace::none, true, LeaderContact::present));
+  CHECK(refuses(DiskSpace::none, true, LeaderContact::absent));
+  CHECK_FALSE(refuses(DiskSpace::none, true, LeaderContact::lost));
+  CHECK_FALSE(refuses(DiskSpace::none, false, LeaderContact::present));
+  CHECK_FALSE(refuses(DiskSpace::low, true, LeaderContact::present));
 }
 
 TEST_CASE("a recovering member admits the removal of an awaited voter once it has caught up") {

@@ -160,15 +160,6 @@ TEST_CASE_FIXTURE(FollowerReadFixture,
   CHECK(serve() == 0);
 }
 
-TEST_CASE_FIXTURE(FollowerReadFixture,
-                  "a read fails at once if a full disk keeps the follower behind") {
-  raft.set_disk_space(ctx, DiskSpace::none);
-  read();
-  receive({2}, raft::ReadIndexReply{identity.incarnation, 1, {3}});
-  REQUIRE(serve() == 1);
-  CHECK(error_code(response()) == kv::ErrorCode::unavailable);
-}
-
 TEST_CASE_FIXTURE(KeepAliveBatchFixture,
                   "the leader serves no read before it has applied the index") {
   raft.propose(ctx, kv::encode_command(kv::Put{{{"k", "v"}}}), "");

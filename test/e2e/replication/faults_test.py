@@ -90,13 +90,9 @@ class FullDisk(unittest.TestCase):
                     self.write(others[i % 2], name, "x" * 100_000, acknowledged)
                 self.assertGreater(len(acknowledged), 110 if leads else 55)
                 self.assertTrue(node.alive())
-                name, value = list(acknowledged.items())[-1]
-                # A node that could not store the write rejects the read; it never returns old data.
-                read = node.get(name)
-                if read.status != 503:
-                    self.assertEqual(read.json(), {name: value})
-                self.write(node, f"through {leads}", "y", acknowledged)
-                self.assertIn(f"through {leads}", acknowledged)
+                for response in node.get(name), node.put("through", "y"):
+                    self.assertEqual(response.status, 503)
+                    self.assertIn(b"cannot store the entries", response.body)
                 disk.free()
                 wait_until("detection of free space", lambda: node.status()["disk_space"] == "enough")
                 cluster.wait_caught_up()

@@ -582,7 +582,7 @@ TEST_CASE_FIXTURE(ThreeReports, "the member table has no values from an expired 
   CHECK(member.at("role") == "");
 }
 
-TEST_CASE_FIXTURE(ThreeReports, "the text of a dial error counts only in a report without a code") {
+TEST_CASE_FIXTURE(ThreeReports, "the code of a dial error counts, and not its text") {
   const auto parsed_code = [&](DialError sent) {
     a.peers[0].error = "b:1: Connection refused";
     a.peers[0].error_code = sent;
@@ -591,7 +591,7 @@ TEST_CASE_FIXTURE(ThreeReports, "the text of a dial error counts only in a repor
   };
   CHECK(parsed_code(DialError::tls_timeout) == DialError::tls_timeout);
   CHECK(parsed_code(DialError::other) == DialError::other);
-  CHECK(parsed_code(DialError::none) == DialError::refused);
+  CHECK(parsed_code(DialError::none) == DialError::none);
 }
 
 TEST_CASE_FIXTURE(ThreeReports, "a member that all others refuse does not declare them down") {
