@@ -29,6 +29,13 @@ def zero_on_device(image, path, text):
             os.pwrite(device.fileno(), bytes(BLOCK_BYTES), block * BLOCK_BYTES)
 
 
+def stays_full(disk):
+    """Fills the disk. A member that notices this frees what it can, which may be enough for a small file."""
+    disk.fill()
+    time.sleep(1)  # An idle member checks its disk twice a second.
+    return os.statvfs(disk.directory).f_bavail == 0
+
+
 class Device(DamageTest):
     def move_to_loop_device(self, member):
         """Returns the path of the device's image."""
@@ -71,7 +78,7 @@ class Device(DamageTest):
         member, = self.form(1, prepare=lambda member: disks.append(
             self.enterContext(SmallDisk(member.directory, 500 << 20))))
         for repairs, name in enumerate(SMALL_FILES):
-            disks[0].fill()
+            wait_until("a disk that stays full", lambda: stays_full(disks[0]))
             flip_bit(member.data_file(name), 1)
             time.sleep(2)  # This is ten periods of the scrub.
             self.assertEqual(report(member).get("repairs", 0), repairs, name)
