@@ -125,8 +125,10 @@ struct BumpRevision {
 // 10^11.
 Revision bumped_revision(Revision revision, const BumpRevision& bump);
 
-// Like bumped_revision(), for a backup of `revision` that was taken at the Unix time `backup_us`,
-// which is 0 if unknown. A store that was ahead of the clock at that time keeps its lead.
+// Returns the revision at which a recovered store starts. Unlike in bumped_revision(), bump.amount
+// is a minimum: the result is never below the clock's revision. `backup_us` is the Unix time at
+// which the store was at `revision`, or 0 if unknown. A store that was ahead of the clock at that
+// time keeps its lead. No log entry depends on this function.
 Revision restored_revision(Revision revision, std::int64_t backup_us, BumpRevision bump);
 
 // A command with which an operator raises or disarms an alarm.
