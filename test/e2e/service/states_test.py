@@ -70,7 +70,8 @@ def test_status_blames_full_disks_when_no_login_is_possible():
         scene.witness.kill()  # The election needs votes on the disks.
         wait_until("both states", lambda: all({"no_leader", "disk_full"} <= set(public_states(member))
                                               for member in (scene.victim, scene.third)))
-        output = run_client("-endpoints", scene.cluster.endpoints(), "--user", "root:password", "status").stdout.decode()
+        status = run_client("-endpoints", scene.cluster.endpoints(), "--user", "root:password", "status")
+        output = status.stdout.decode()
         assert "critical [disk-full]" in output and "Fix the disks first" in output, output
 
 
