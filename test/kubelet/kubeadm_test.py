@@ -170,10 +170,15 @@ def test_a_control_plane_moves_to_graftd_and_back(cluster):
     def write(name):
         versions[name] = api.request(CONFIG_MAPS, {"metadata": {"name": name}})["metadata"]["resourceVersion"]
 
+    def read():
+        """After a minute without its store, the kubelet restarts the API server, which serves on while it stops."""
+        wait("a ready API server", lambda: attempt(run, "kubectl", "get", "--raw=/readyz"))
+        return api.names(CONFIG_MAPS)
+
     for move in (move_to_graftd, move_to_etcd):
         server = runs(cluster.nodes[0], "kube-apiserver")
         start = api.request(CONFIG_MAPS)["metadata"]["resourceVersion"]
-        with Writer(write, lambda: api.names(CONFIG_MAPS)) as writer:
+        with Writer(write, read) as writer:
             writer.check()
             move(cluster.nodes)
             writer.check()
