@@ -40,7 +40,7 @@
 //   AuthService           One per node: the current auth state, hash worker and audit log.
 //   AccessRules           The decisions in which graftd's and etcd's rules differ.
 //   AuditLog              Limits the rate and size of audit records.
-//   HashQueue             The worker thread for password hashes, with a FairQueue in front.
+//   HashQueue             The worker threads for password hashes, with a FairQueue in front.
 //   AuthState             The replicated users, roles and tokens, and their encoding.
 //   RequiredPermission    The permission that an HTTP route or etcd method requires.
 //   key_access.hpp        The keys and leases that a request uses, and whether grants cover them.

@@ -62,10 +62,11 @@ struct AccessPolicy {
   bool certificates_name_users = true;
   Duration login_ttl = login_ttl_default;
   int bcrypt_cost = bcrypt_cost_default;  // For new passwords.
+  std::size_t hash_threads = 1;           // The most passwords that are hashed at a time.
 };
 
 // The authentication resources that all threads of a node share: the current auth state, the worker
-// thread for slow password hashes, and the audit log. Thread-safe, except for
+// threads for slow password hashes, and the audit log. Thread-safe, except for
 // set_change_callback() and set_tick_callback().
 class AuthService {
  public:
@@ -173,7 +174,7 @@ class AuthService {
   std::shared_ptr<const ActiveAuthState> current_state_ = std::make_shared<ActiveAuthState>();
   std::map<std::string, Logins> logins_;  // By user name.
 
-  HashQueue hash_queue_;
+  HashQueue hash_queue_{policy_.hash_threads};
 };
 
 }  // namespace graftd::auth

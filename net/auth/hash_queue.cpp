@@ -5,14 +5,30 @@
 
 namespace graftd::auth {
 
+// Hashes get about a tenth of a core that another thread wants, so they yield but do not starve.
+HashQueue::HashQueue(std::size_t threads) {
+  while (workers_.size() < threads) {
+    workers_.emplace_back(net::Worker::Options{.thread_name = "graftd-secrets", .niceness = 10});
+  }
+}
+
 void HashQueue::submit(const Requester& requester, Job job) {
   std::unique_lock lock(mutex_);
   const std::optional<Job> dropped = jobs_.push(requester, std::move(job));
-  lock.unlock();
   if (dropped) {
+    lock.unlock();
     return dropped->on_dropped();
   }
-  static_cast<void>(worker_.submit([this] { run_next(); }));  // Fails only after stop().
+  next_worker_ = (next_worker_ + 1) % workers_.size();
+  net::Worker& worker = workers_[next_worker_];
+  lock.unlock();
+  static_cast<void>(worker.submit([this] { run_next(); }));  // Fails only after stop().
+}
+
+void HashQueue::stop() {
+  for (net::Worker& worker : workers_) {
+    worker.stop();
+  }
 }
 
 void HashQueue::run_next() {
