@@ -7,7 +7,6 @@
 #include "cmd/node/node.hpp"
 #include "cmd/node/options/addresses.hpp"
 #include "cmd/node/options/certificates.hpp"
-#include "cmd/node/options/sizing.hpp"
 #include "cmd/node/storage/backup_file.hpp"
 #include "core/duration.hpp"
 #include "core/list_text.hpp"
@@ -236,7 +235,6 @@ RunningNode::RunningNode(const Options& options,
 }
 
 void RunningNode::start(OpenedStore& opened) {
-  lend_spare_memory();
   peers_.call([this](peers::Network& network) { network.listen(options_.raft_listen); });
   std::optional<kv::AuthRecord> known_auth;
   if (opened.stores.knows_users) {
@@ -371,7 +369,6 @@ replica::Callbacks RunningNode::replica_callbacks() {
           [this] {
             asio::post(loop_, [this] {
               replica_loop_.flush();
-              lend_spare_memory();
               refresh_members();
             });
           },
@@ -632,12 +629,6 @@ void RunningNode::bypass_slow_disk(event::NodeStat stat, Instant sampled_at) {
   });
 }
 
-// Also runs after each flush, because the store can grow by tens of MiB within a second.
-void RunningNode::lend_spare_memory() {
-  client_server_.budget().set_spare_memory(
-      spare_client_memory(options_, replica_.store_memory_bytes()));
-}
-
 // Runs the periodic work of all components, once a second until the node shuts down.
 void RunningNode::on_tick() {
   const Timestamps time = read_clock();
@@ -653,7 +644,6 @@ void RunningNode::on_tick() {
   auth_.on_tick();
   systemd_.on_tick(status);
   operator_log_.on_tick(stats_.status_sample(status, now), now);
-  lend_spare_memory();
   heap_.on_tick(status.revisions);
   disk_space_.reserve_for_deletes(status.delete_bytes);
   scrubber_.set_store_bytes(status.quota.used_bytes());
@@ -752,7 +742,8 @@ void RunningNode::refresh_members() {
 
 void RunningNode::publish_service() {
   const Service service = replica_.service();
-  if (service == liveness_.member->service) {
+  // A member that is about to exit must not become ready, or a rollout would stop the next one.
+  if (service == liveness_.member->service || member_.find_memory_shortage()) {
     return;
   }
   refresh_members();  // The calls that have waited need the member's ID.

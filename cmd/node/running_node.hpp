@@ -125,7 +125,6 @@ class RunningNode {
   void on_rejected_peer(const std::string& remote, const std::string& reason);
   Timestamps read_clock();
   void on_tick();
-  void lend_spare_memory();
   void report_health(const kv::StatusResponse& status, Timestamps now);
   void report_change_soon();
   void report_change();

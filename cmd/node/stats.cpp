@@ -51,8 +51,8 @@ std::vector<health::LimitUse> client_limits(const net::ClientBudget& budget,
   const bool lacks_files =
       budget.options().limits.connections < net::ClientBudgetOptions().limits.connections;
   const net::ClientBudgetStats stats = budget.stats();
-  net::ResourceAmounts current = budget.limits();
-  current.memory = budget.admission_limit();  // The warning must precede the first refusal.
+  net::ResourceAmounts current = budget.options().limits;
+  current.memory = budget.watch_memory_max();  // The warning must precede the first refusal.
   std::vector<health::LimitUse> uses;
   for (const Row& row :
        {Row{"http_connections",

@@ -107,7 +107,6 @@ class Replica::Impl {
 
   const kv::StateMachine& store() const { return state_.store(); }
 
-  std::uint64_t store_memory_bytes() const;
   std::uint64_t estimate_response_bytes(const kv::Request& request) const;
 
   bool relocate(std::uint64_t part) { return state_.store().relocate(part); }
@@ -477,12 +476,6 @@ std::uint64_t Replica::Impl::estimate_response_bytes(const kv::Request& request)
     return kv::StateMachine::range_bytes_max;
   }
   return kv::estimate_response_bytes(state_.store(), request);
-}
-
-std::uint64_t Replica::Impl::store_memory_bytes() const {
-  const kv::Quota& quota = state_.store().quota();
-  return std::max(quota.status().memory_bytes + quota.pinned().memory,
-                  snapshot_receiver_.memory_bytes());
 }
 
 bool Replica::Impl::is_caught_up() const {
@@ -1424,8 +1417,6 @@ std::uint64_t Replica::estimate_response_bytes(const kv::Request& request) const
 }
 
 const kv::StateMachine& Replica::store() const { return impl_->store(); }
-
-std::uint64_t Replica::store_memory_bytes() const { return impl_->store_memory_bytes(); }
 
 const kv::AuthRecord& Replica::auth() const { return impl_->store().auth(); }
 

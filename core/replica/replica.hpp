@@ -123,9 +123,6 @@ class Replica {
   bool has_recovered() const;
   // Returns this member's applied state, which changes with each step.
   const kv::StateMachine& store() const;
-  // Returns the memory (kv::Cost::memory) of the store with its pinned history or, if that is more,
-  // of the snapshot that is about to replace it.
-  std::uint64_t store_memory_bytes() const;
 
   // Returns the approximate size of what `request` would read from this member's applied state; see
   // kv::estimate_response_bytes().

@@ -2,6 +2,7 @@
 
 #include "core/ensure.hpp"
 #include "core/json_writer.hpp"
+#include "net/clients/request_cost.hpp"
 
 #include <fmt/core.h>
 
@@ -23,12 +24,25 @@ constexpr std::array<std::size_t ResourceAmounts::*, resource_count> resource_fi
     &ResourceAmounts::requests,
     &ResourceAmounts::request_bytes};
 
-constexpr std::size_t shared_counter = resource_count;
-constexpr int sum_bits = 2;
-constexpr std::int64_t sum_mask = (1 << sum_bits) - 1;
+// The lines of the table in the header, in percent of the memory limit.
+constexpr std::size_t watch_percent = 75;
+constexpr std::size_t large_percent = 80;  // Also for connections.
+constexpr std::size_t waiting_percent = 85;
+constexpr std::size_t small_percent = 90;
+
+// Large requests take at most this part of the memory. More of them would only wait for the disk,
+// in the room that waiting input needs.
+constexpr std::size_t request_divisor = 4;
+
+// A little is at most this part of a limit: the guaranteed share, what an administrator always
+// gets, and what an eviction releases in addition, so that the accounts are seldom compared.
+constexpr std::size_t little_divisor = 32;
+
+// How long a large request or response waits before it evicts a much larger user.
+constexpr std::chrono::seconds patience{2};
 
 // What an ordinary connection holds while it makes a small request. A connection within these
-// amounts is never throttled, and is not a victim because of its size alone.
+// amounts is not a victim because of its size alone.
 constexpr ResourceAmounts modest_amounts{.memory = 256 << 10,
                                          .connections = 1,
                                          .streams = 8,
@@ -36,14 +50,21 @@ constexpr ResourceAmounts modest_amounts{.memory = 256 << 10,
                                          .requests = 2,
                                          .request_bytes = 16 << 10};
 
-constexpr std::size_t latecomers_max = 16;
-// An ordinary watch takes between half of this and all of it.
-constexpr std::size_t watch_bytes_typical = 1024;
-
-constexpr std::chrono::milliseconds throttle_pause{100};
-constexpr std::chrono::milliseconds throttle_resume{2};
-
 constexpr std::size_t counter_of(Resource resource) { return static_cast<std::size_t>(resource); }
+
+constexpr std::size_t counter_of(MemoryUse use) {
+  return resource_count + static_cast<std::size_t>(use);
+}
+
+constexpr std::size_t memory_counter = counter_of(Resource::memory);
+constexpr std::size_t shared_counter = resource_count + memory_use_count;
+constexpr std::size_t work_measure = resource_count;  // The last item of budget_tree::Amounts.
+constexpr int sum_bits = 2;
+constexpr std::int64_t sum_mask = (1 << sum_bits) - 1;
+
+constexpr bool is_memory_use(std::size_t counter) {
+  return counter >= resource_count && counter != shared_counter;
+}
 
 // Requests end by themselves, and closing their connection would not end them sooner.
 constexpr bool is_released_by_eviction(Resource resource) {
@@ -53,17 +74,6 @@ constexpr bool is_released_by_eviction(Resource resource) {
 // Returns true if ClientBudgetOptions::flag raises the limit of `resource`.
 constexpr bool grows_with_memory(Resource resource) {
   return is_released_by_eviction(resource) && resource != Resource::connections;
-}
-
-// Returns the amount up to which try_charge() serves every client.
-constexpr std::size_t uncontended_amount(Resource resource, std::size_t limit) {
-  return resource == Resource::memory ? limit - limit / 8 : limit;
-}
-
-// The margin keeps two consumers of similar size from evicting each other in turns. Memory has no
-// reserve beyond its limit, so its margin is smaller.
-constexpr bool is_clearly_larger(Resource resource, std::size_t other, std::size_t own) {
-  return other > own + (resource == Resource::memory ? own / 4 : own);
 }
 
 // One host usually controls a whole IPv6 /64 (RFC 4291 §2.5.1).
@@ -82,18 +92,18 @@ std::string address_of(std::string_view remote) {
   return fmt::format("{}/64", ::inet_ntop(AF_INET6, &address, text.data(), text.size()));
 }
 
-void add_child(budget_tree::Tally& parent, const ResourceAmounts& child) {
-  for (const auto field : resource_fields) {
-    parent.held.*field += child.*field;
-    parent.largest_child.*field = std::max(parent.largest_child.*field, child.*field);
+void add_child(budget_tree::Tally& parent, const budget_tree::Amounts& child) {
+  for (std::size_t measure = 0; measure < child.size(); ++measure) {
+    parent.held[measure] += child[measure];
+    parent.largest_child[measure] = std::max(parent.largest_child[measure], child[measure]);
   }
 }
 
 // Requires: `children` is not empty.
 template <class Node>
-Node& largest_node(std::map<std::string, Node, std::less<>>& children, Resource resource) {
+Node& largest_node(std::map<std::string, Node, std::less<>>& children, std::size_t measure) {
   return std::ranges::max_element(
-             children, {}, [resource](const auto& child) { return child.second.held[resource]; })
+             children, {}, [measure](const auto& child) { return child.second.held[measure]; })
       ->second;
 }
 
@@ -165,12 +175,25 @@ void Charge::reset() {
   }
 }
 
+// ---- Turn ----
+
+void Turn::Leave::operator()(Place* place) const {
+  const std::unique_ptr<Place> owner(place);  // It keeps the budget alive until after the unlock.
+  const std::lock_guard lock(place->budget->mutex_);
+  ClientBudget::Waiters& waiters = place->budget->waiters_for(place->use);
+  waiters.line.leave(place->number);
+  waiters.exist = !waiters.line.empty();
+}
+
 // ---- ClientAccount ----
 
 ClientAccount::ClientAccount(std::shared_ptr<ClientBudget> budget,
                              std::string_view remote,
                              Trust trust)
-    : budget_(std::move(budget)), address_(address_of(remote)), trust_(trust) {
+    : budget_(std::move(budget)),
+      address_(address_of(remote)),
+      trust_(trust),
+      opened_at_(budget_->options_.now()) {
   // The name has the whole IPv6 address instead of its network.
   name_ = std::make_shared<ClientName>(
       "", address_.ends_with("/64") ? remote.substr(1, remote.rfind(']') - 1) : address_, "");
@@ -205,41 +228,36 @@ ClientAccount::~ClientAccount() {
   budget_->unlink(*this);
 }
 
-// The other two shares are buffers, which need not grow.
-ConnectionShares ClientAccount::shares() const {
-  ConnectionShares shares = budget_->options_.connection_shares;
-  shares.small_call_bytes = budget_->scaled(shares.small_call_bytes);
-  shares.large_call_bytes = budget_->scaled(shares.large_call_bytes);
-  shares.large_watch_bytes = budget_->scaled(shares.large_watch_bytes);
-  shares.watch_response_bytes = budget_->scaled(shares.watch_response_bytes);
-  return shares;
-}
-
-std::int64_t ClientAccount::add(std::size_t counter, std::int64_t delta) {
+void ClientAccount::add(std::size_t counter, std::int64_t delta) {
   const std::int64_t previous =
       held_[counter].fetch_add(delta * (sum_mask + 1), std::memory_order_relaxed);
   ensure((previous >> sum_bits) + delta >= 0, "an account releases no more than it holds");
   const auto sum = static_cast<std::size_t>(previous & sum_mask);
-  return budget_->sums_[sum][counter].fetch_add(delta, std::memory_order_relaxed) + delta;
-}
-
-void ClientAccount::grow(std::size_t counter, std::size_t amount) {
-  const std::int64_t total = add(counter, static_cast<std::int64_t>(amount));
-  const ClientBudget::Sum sum = ClientBudget::sum_of(*this);
-  const auto resource = static_cast<Resource>(counter);
-  if (counter != shared_counter &&
-      total > static_cast<std::int64_t>(budget_->limit(sum, resource))) {
-    budget_->enforce(sum, resource);
+  budget_->sums_[sum][counter].fetch_add(delta, std::memory_order_relaxed);
+  if (is_memory_use(counter)) {
+    add(memory_counter, delta);
   }
 }
 
-std::size_t ClientAccount::held(Resource resource) const {
-  const auto read = [this](std::size_t counter) {
-    const std::int64_t value = held_[counter].load(std::memory_order_relaxed);
-    const bool counts = (value & sum_mask) != ClientBudget::evicted_sum;
-    return counts ? static_cast<std::size_t>(value >> sum_bits) : 0;
-  };
-  return read(counter_of(resource)) + (resource == Resource::memory ? read(shared_counter) : 0);
+void ClientAccount::grow(std::size_t counter, std::size_t amount) {
+  add(counter, static_cast<std::int64_t>(amount));
+  if (counter == memory_counter || is_memory_use(counter)) {
+    budget_->enforce_memory_limit();
+  }
+}
+
+std::size_t ClientAccount::read(std::size_t counter) const {
+  const std::int64_t value = held_[counter].load(std::memory_order_relaxed);
+  const bool counts = (value & sum_mask) != ClientBudget::evicted_sum;
+  return counts ? static_cast<std::size_t>(value >> sum_bits) : 0;
+}
+
+std::size_t ClientAccount::held(std::size_t measure) const {
+  if (measure == work_measure) {
+    return read(counter_of(MemoryUse::request)) + read(counter_of(MemoryUse::response)) +
+           read(shared_counter);
+  }
+  return read(measure) + (measure == memory_counter ? read(shared_counter) : 0);
 }
 
 // The previous callback is destroyed after the unlock, since its captures may hold an account.
@@ -253,7 +271,7 @@ void ClientAccount::on_evicted(EvictCallback callback) {
 
 void ClientAccount::identify(std::string_view user, Trust trust) {
   const bool is_first_user = user_.empty() && !user.empty();
-  if (trust == Trust::anonymous || (trust <= trust_ && !is_first_user)) {
+  if (trust == Trust::anonymous || stays_anonymous_ || (trust <= trust_ && !is_first_user)) {
     return;
   }
   const std::lock_guard lock(budget_->mutex_);
@@ -268,25 +286,34 @@ void ClientAccount::identify(std::string_view user, Trust trust) {
     user_id_ = std::hash<std::string_view>{}(user);
   }
   budget_->link(*this);
-  if (was_anonymous) {
-    for (std::size_t counter = 0; counter < counter_count; ++counter) {
-      budget_->move_counter(*this, counter, ClientBudget::authenticated_sum);
-    }
+  if (!was_anonymous) {
+    return;
+  }
+  for (std::size_t counter = 0; counter < counter_count; ++counter) {
+    budget_->move_counter(*this, counter, ClientBudget::authenticated_sum);
   }
   if (is_closed_) {
     return;
   }
-  if (!budget_->admit_to_memory(*this)) {
-    budget_->evict(*this, Resource::memory);
-  } else if (was_anonymous && !budget_->admit_connection(*this)) {
-    budget_->evict(*this, Resource::connections);
+  if (const std::optional<Resource> scarce = budget_->admit_connection(*this)) {
+    budget_->evict(*this, *scarce);
   }
+}
+
+bool ClientAccount::admit_again() {
+  const std::lock_guard lock(budget_->mutex_);
+  const std::optional<Resource> scarce = budget_->admit_connection(*this);
+  if (scarce) {
+    budget_->record_refusal(*this, *scarce);
+  }
+  return !scarce;
 }
 
 void ClientAccount::set_idle(bool is_idle) {
   const bool was_idle = idle_since_.load(std::memory_order_relaxed) != Clock::time_point::max();
   if (is_idle != was_idle) {
-    idle_since_.store(is_idle ? Clock::now() : Clock::time_point::max(), std::memory_order_relaxed);
+    idle_since_.store(is_idle ? budget_->options_.now() : Clock::time_point::max(),
+                      std::memory_order_relaxed);
   }
 }
 
@@ -295,31 +322,22 @@ Charge ClientAccount::charge(Resource resource, std::size_t amount) {
   return {shared_from_this(), counter_of(resource), amount};
 }
 
-Charge ClientAccount::try_charge(Resource resource, std::size_t amount) {
-  if (resource == Resource::watches && !budget_->admit_watch(*this)) {
-    return {};
-  }
-  const ClientBudget::Sum sum = ClientBudget::sum_of(*this);
-  const bool is_plentiful = budget_->used(sum, resource) + amount <=
-                            uncontended_amount(resource, budget_->limit(sum, resource));
-  if (is_evicted_ || (!is_plentiful && !budget_->admit(*this, resource, amount))) {
-    return {};
-  }
-  add(counter_of(resource), static_cast<std::int64_t>(amount));
-  return {shared_from_this(), counter_of(resource), amount};
+Charge ClientAccount::charge(MemoryUse use, std::size_t bytes) {
+  grow(counter_of(use), bytes);
+  return {shared_from_this(), counter_of(use), bytes};
 }
 
-bool ClientAccount::has_room_for(std::size_t bytes) {
-  return trust_ == Trust::anonymous || budget_->has_room_for(*this, bytes);
+Charge ClientAccount::try_charge(Resource resource, std::size_t amount) {
+  return budget_->admit(*this, resource, amount) ? charge(resource, amount) : Charge();
 }
 
 bool ClientAccount::can_allocate(std::size_t bytes) {
-  if (has_room_for(bytes)) {
-    return static_cast<bool>(try_charge(Resource::memory, bytes));
-  }
-  const std::lock_guard lock(budget_->mutex_);
-  budget_->record_refusal(*this, Resource::memory);
-  return false;
+  return budget_->admit(*this, Resource::memory, bytes);
+}
+
+Charge ClientAccount::try_reserve(MemoryUse use, std::size_t bytes, Turn& turn) {
+  ensure(use != MemoryUse::standing, "only memory that is released by itself is waited for");
+  return budget_->reserve(*this, use, bytes, turn) ? charge(use, bytes) : Charge();
 }
 
 // An operation of three fields and seven bytes exists as a message, in two copies of the request,
@@ -341,27 +359,15 @@ std::string ClientAccount::user() const {
   return user_;
 }
 
-bool ClientAccount::holds_too_much_memory() {
-  const ClientBudget::Sum sum = ClientBudget::sum_of(*this);
-  const std::size_t limit = budget_->limit(sum, Resource::memory);
-  return budget_->used(sum, Resource::memory) > limit - limit / 4 &&
-         held(Resource::memory) > modest_amounts.memory && budget_->is_among_largest(*this);
-}
+bool ClientAccount::has_requests() const { return read(counter_of(Resource::requests)) > 0; }
 
-bool ClientAccount::is_throttled() {
-  if (is_evicted_) {
-    return true;
+// A large watch response does not join the waiters, but needs much free memory.
+bool ClientAccount::holds_up_others() const {
+  const std::size_t work = held(work_measure);
+  if (budget_->waiters_[0].exist || budget_->waiters_[1].exist) {
+    return work > small_request_bytes_max;
   }
-  if (!holds_too_much_memory()) {
-    return false;
-  }
-  const Clock::time_point now = Clock::now();
-  if (resumed_until_ < paused_until_ && now >= paused_until_) {
-    resumed_until_ = now + throttle_resume;
-  } else if (resumed_until_ >= paused_until_ && now >= resumed_until_) {
-    paused_until_ = now + throttle_pause;
-  }
-  return now < paused_until_;
+  return work > modest_amounts.memory && !budget_->fits(0, watch_percent);
 }
 
 // If the socket has just been closed and its descriptor reused, either result is harmless.
@@ -378,7 +384,6 @@ void ClientAccount::close() {
   if (!is_closed_.exchange(true)) {
     on_evicted_.swap(callback);
     add(counter_of(Resource::connections), -1);
-    budget_->latecomers_.remove(this);
   }
 }
 
@@ -394,14 +399,10 @@ std::string ClientAccount::describe_refusal(Resource resource) const {
   const std::string& flag = budget_->options_.flag;
   const bool is_adjustable = !flag.empty() && grows_with_memory(resource);
   const std::string advice = is_adjustable ? ", or raise " + flag : "";
-  if (resource == Resource::watches && budget_->is_crowded()) {
+  if (resource == Resource::watches && !budget_->has_standing_room(watch_percent)) {
     return "there is no memory for more watches; try again later" + advice;
   }
-  return fmt::format(
-      "clients have reached the limit of {}, and this client is among the largest "
-      "consumers; try again later{}",
-      limit,
-      advice);
+  return fmt::format("clients have reached the limit of {}; try again later{}", limit, advice);
 }
 
 // ---- ClientBudget ----
@@ -413,12 +414,11 @@ std::shared_ptr<ClientAccount> ClientBudget::open_account(std::string_view remot
       shared_from_this(), remote, is_anonymous ? Trust::anonymous : Trust::user);
   const std::lock_guard lock(mutex_);
   account->on_evicted_ = std::move(on_evicted);
-  if (!account->is_evicted_ && !admit_to_memory(*account)) {
-    record_refusal(*account, Resource::memory);
+  if (account->is_evicted_) {
     return nullptr;
   }
-  if (account->is_evicted_ || !admit_connection(*account)) {
-    record_refusal(*account, Resource::connections);
+  if (const std::optional<Resource> scarce = admit_connection(*account)) {
+    record_refusal(*account, *scarce);
     return nullptr;
   }
   return account;
@@ -427,6 +427,7 @@ std::shared_ptr<ClientAccount> ClientBudget::open_account(std::string_view remot
 std::shared_ptr<ClientAccount> ClientBudget::open_anonymous_account(
     std::string_view remote, ClientAccount::EvictCallback on_evicted) {
   auto account = std::make_shared<ClientAccount>(shared_from_this(), remote, Trust::anonymous);
+  account->stays_anonymous_ = true;
   account->on_evicted(std::move(on_evicted));
   const std::lock_guard lock(mutex_);
   admit_connection(*account);
@@ -449,9 +450,7 @@ SharedOutput ClientBudget::share(std::string bytes) {
     const std::string& bytes() const { return bytes_; }
 
    private:
-    std::atomic<std::int64_t>& sum() {
-      return budget_->sums_[authenticated_sum][counter_of(Resource::memory)];
-    }
+    std::atomic<std::int64_t>& sum() { return budget_->sums_[authenticated_sum][memory_counter]; }
 
     std::int64_t size() const {
       return static_cast<std::int64_t>(bytes_.capacity() + sizeof(*this));
@@ -462,50 +461,19 @@ SharedOutput ClientBudget::share(std::string bytes) {
   };
 
   const auto counted = std::make_shared<CountedBytes>(shared_from_this(), std::move(bytes));
-  if (used(authenticated_sum, Resource::memory) > limit(authenticated_sum, Resource::memory)) {
-    enforce(authenticated_sum, Resource::memory);
-  }
+  enforce_memory_limit();
   return {counted, &counted->bytes()};
 }
 
-void ClientBudget::set_spare_memory(std::size_t bytes) {
-  const std::size_t previous = spare_memory_;
-  if (bytes == previous) {
-    return;
-  }
-  spare_memory_ = bytes;
-  if (bytes < previous && is_crowded()) {
-    evict_crowd();
-    enforce(authenticated_sum, Resource::memory);
-  }
+std::size_t ClientBudget::watch_memory_max() const { return percent_of_memory(watch_percent); }
+
+std::size_t ClientBudget::response_memory_max() const { return percent_of_memory(large_percent); }
+
+std::size_t ClientBudget::guaranteed_bytes() const {
+  return options_.limits.memory / little_divisor;
 }
 
-ResourceAmounts ClientBudget::limits() const {
-  ResourceAmounts result;
-  for (std::size_t counter = 0; counter < resource_count; ++counter) {
-    const auto resource = static_cast<Resource>(counter);
-    result[resource] = limit(authenticated_sum, resource);
-  }
-  return result;
-}
-
-// The difference is room for the requests of the admitted clients.
-std::size_t ClientBudget::admission_limit() const {
-  const std::size_t maximum = limit(authenticated_sum, Resource::memory);
-  return uncontended_amount(Resource::memory, maximum) - options_.limits.memory / 8;
-}
-
-bool ClientBudget::is_nearly_full() const {
-  const std::size_t margin = options_.limits.memory / 16;
-  return used(authenticated_sum, Resource::memory) + margin >=
-         limit(authenticated_sum, Resource::memory);
-}
-
-bool ClientBudget::has_much_unsent_output() {
-  const std::lock_guard lock(mutex_);
-  tally(authenticated_sum, false);
-  return pools_[authenticated_sum].unsent_bytes > options_.limits.memory / 32;
-}
+bool ClientBudget::has_free_memory(std::size_t bytes) const { return fits(bytes, waiting_percent); }
 
 ClientBudgetStats ClientBudget::stats() const {
   const std::lock_guard lock(mutex_);
@@ -528,7 +496,7 @@ std::string ClientBudget::largest_consumer(Resource resource, bool is_anonymous)
        pools_[is_anonymous ? anonymous_sum : authenticated_sum].users) {
     for (const auto& [address_name, address] : user.addresses) {
       for (const ClientAccount* account : address.accounts) {
-        const std::size_t amount = account->held(resource);
+        const std::size_t amount = account->held(counter_of(resource));
         total += amount;
         std::size_t& sum = held[account->name_->id];
         sum += amount;
@@ -548,285 +516,345 @@ ClientBudget::Sum ClientBudget::sum_of(const ClientAccount& account) {
                                                                             : authenticated_sum;
 }
 
-std::size_t ClientBudget::used(Sum sum, Resource resource) const {
-  const std::int64_t value = sums_[sum][counter_of(resource)].load(std::memory_order_relaxed);
+std::size_t ClientBudget::used(Sum sum, std::size_t counter) const {
+  const std::int64_t value = sums_[sum][counter].load(std::memory_order_relaxed);
   return static_cast<std::size_t>(std::max<std::int64_t>(value, 0));
 }
 
+std::size_t ClientBudget::used(Sum sum, Resource resource) const {
+  return used(sum, counter_of(resource));
+}
+
 std::size_t ClientBudget::limit(Sum sum, Resource resource) const {
-  if (sum == anonymous_sum) {
+  if (sum != anonymous_sum) {
+    return options_.limits[resource];
+  }
+  if (resource != Resource::memory) {
     return options_.anonymous_limits[resource];
   }
-  const std::size_t guaranteed = options_.limits[resource];
-  if (resource == Resource::memory) {
-    return guaranteed + spare_memory_;
-  }
-  // The memory should run out first, because at this limit newcomers displace older watchers.
-  if (resource == Resource::watches) {
-    return guaranteed + 4 * (scaled(guaranteed) - guaranteed);
-  }
-  return grows_with_memory(resource) ? scaled(guaranteed) : guaranteed;
+  const std::size_t taken = std::min(used(authenticated_sum, resource), options_.limits.memory);
+  return options_.anonymous_limits.memory + options_.limits.memory - taken;
 }
 
-std::size_t ClientBudget::scaled(std::size_t amount) const {
-  const double per_byte = static_cast<double>(amount) / static_cast<double>(options_.limits.memory);
-  return amount + static_cast<std::size_t>(per_byte * static_cast<double>(spare_memory_));
+std::size_t ClientBudget::percent_of_memory(std::size_t percent) const {
+  return options_.limits.memory * percent / 100;
 }
 
-bool ClientBudget::is_crowded() const {
-  return used(authenticated_sum, Resource::memory) > admission_limit();
+bool ClientBudget::fits(std::size_t bytes, std::size_t percent) const {
+  return used(authenticated_sum, Resource::memory) + bytes <= percent_of_memory(percent);
 }
 
-// ---- Decisions under contention ----
+bool ClientBudget::has_standing_room(std::size_t percent) const {
+  return used(authenticated_sum, counter_of(MemoryUse::standing)) <= percent_of_memory(percent);
+}
 
+bool ClientBudget::is_plentiful(MemoryUse use, std::size_t bytes) const {
+  const bool is_within_share = use != MemoryUse::request ||
+                               in_progress(use) + bytes <= options_.limits.memory / request_divisor;
+  return is_within_share && fits(bytes, large_percent);
+}
+
+// Shared output counts by its references, because a cache may keep the rest of it indefinitely.
+std::size_t ClientBudget::in_progress(MemoryUse use) const {
+  const std::size_t shared =
+      use == MemoryUse::response ? used(authenticated_sum, shared_counter) : 0;
+  return used(authenticated_sum, counter_of(use)) + shared;
+}
+
+// ---- Admission ----
+
+// An anonymous connection gets memory at the expense of older ones; see enforce_memory_limit().
 bool ClientBudget::admit(ClientAccount& account, Resource resource, std::size_t amount) {
+  const auto is_uncontended = [&] {
+    const Sum sum = sum_of(account);
+    if (resource == Resource::memory) {
+      return sum == anonymous_sum ? amount <= limit(sum, resource) : fits(amount, waiting_percent);
+    }
+    return used(sum, resource) + amount <= limit(sum, resource) &&
+           (resource != Resource::watches || has_standing_room(watch_percent));
+  };
+  if (account.is_evicted_) {
+    return false;
+  }
+  if (is_uncontended()) {
+    return true;
+  }
   if (account.trust_ == Trust::anonymous && !options_.requires_credentials()) {
     account.identify("", Trust::user);  // Authentication was disabled after the client connected.
   }
   const std::lock_guard lock(mutex_);
-  const Sum sum = sum_of(account);
-  const std::size_t maximum = limit(sum, resource);
-  const std::size_t wanted = used(sum, resource) + amount;
-  if (wanted <= uncontended_amount(resource, maximum)) {
-    return true;
-  }
-  Rival rival = find_rival(account, resource, amount);
-  const bool is_modest = account.held(resource) + amount <= modest_amounts[resource];
-  const bool is_small_admin =
-      account.trust_ == Trust::admin && account.user_node_->held[resource] + amount <= maximum / 16;
-  if (is_small_admin || (is_modest && (resource == Resource::memory || sum == anonymous_sum))) {
-    rival = Rival::user;
-  }
-  // Each level has a reserve of its own, so that a user's new connections cannot use up the reserve
-  // for other users.
-  constexpr std::array<std::size_t, 4> reserve_quarters = {0, 1, 2, 4};
-  const std::size_t quarters =
-      resource == Resource::memory ? 0 : reserve_quarters.at(static_cast<std::size_t>(rival));
-  const std::size_t ceiling = maximum + maximum * quarters / (4 * reserve_divisor);
-  bool is_admitted = rival != Rival::none && wanted <= ceiling;
-  if (rival != Rival::none && !is_admitted && amount <= maximum) {
-    is_admitted =
-        is_released_by_eviction(resource)
-            ? evict_rivals(sum, &account, rival, resource, wanted - ceiling + maximum / 64)
-            : is_modest && sum == anonymous_sum && wanted <= 4 * maximum;
-  }
-  if (!is_admitted && !is_small_admin) {
-    record_refusal(account, resource);
-  }
-  return is_admitted || is_small_admin;
-}
-
-bool ClientBudget::has_room_for(const ClientAccount& account, std::size_t bytes) {
-  constexpr std::chrono::seconds patience{2};
-  const std::size_t maximum = limit(authenticated_sum, Resource::memory);
-  const std::size_t total = used(authenticated_sum, Resource::memory);
-  const std::size_t uncontended = uncontended_amount(Resource::memory, maximum);
-  const bool is_full = total > uncontended + maximum / 32;
-  if (!is_full) {
-    full_since_ = Clock::time_point::max();
-  }
-  // A crowd may never leave more room than this; see evict_crowd().
-  if (total + std::min(bytes, options_.limits.memory / 16) <= uncontended) {
-    return true;
-  }
-  const std::lock_guard lock(mutex_);
-  const bool has_dominant_rival = find_rival(account, Resource::memory, maximum / 4) != Rival::none;
-  const bool is_modest = account.held(Resource::memory) + bytes <= modest_amounts.memory;
-  const bool is_small_admin =
-      account.trust_ == Trust::admin && account.user_node_->held.memory <= maximum / 16;
-  if (!is_full) {
-    return has_dominant_rival || is_modest || is_small_admin;
-  }
-  const Clock::time_point now = Clock::now();
-  const Clock::time_point since = std::min(full_since_.load(), now);
-  full_since_ = since;
-  const bool is_among_large = is_modest && pools_[authenticated_sum].modest_memory < maximum / 2;
-  return is_small_admin || ((has_dominant_rival || is_among_large) && now - since >= patience);
-}
-
-bool ClientBudget::is_among_largest(const ClientAccount& account) {
-  const std::lock_guard lock(mutex_);
-  const Sum sum = sum_of(account);
-  tally(sum, false);
-  return 2 * account.user_node_->held.memory >= pools_[sum].largest_child.memory &&
-         2 * account.address_node_->held.memory >= account.user_node_->largest_child.memory &&
-         2 * account.held(Resource::memory) >= account.address_node_->largest_child.memory;
-}
-
-void ClientBudget::enforce(Sum sum, Resource resource) {
-  if (!is_released_by_eviction(resource)) {
-    return;
-  }
-  const std::lock_guard lock(mutex_);
-  const std::size_t maximum = limit(sum, resource);
-  // Evicted connections are also about to release the shared output that they reference.
-  const auto leaving =
-      static_cast<std::size_t>(std::max<std::int64_t>(sums_[evicted_sum][shared_counter], 0));
-  const std::size_t ceiling =
-      maximum + (resource == Resource::memory ? leaving : maximum / reserve_divisor);
-  if (const std::size_t total = used(sum, resource); total > ceiling) {
-    evict_rivals(sum, nullptr, Rival::user, resource, total - ceiling + maximum / 64);
-  }
-}
-
-// Modest connections are never throttled or refused, so only an eviction gets back the room for
-// large requests once a lower limit has let them take a quarter of it.
-void ClientBudget::evict_crowd() {
-  const std::lock_guard lock(mutex_);
-  tally(authenticated_sum, true);
-  const std::size_t crowd = pools_[authenticated_sum].modest_memory;
-  const std::size_t allowed = admission_limit();
-  if (crowd > allowed + options_.limits.memory / 32) {
-    evict_rivals(authenticated_sum, nullptr, Rival::user, Resource::memory, crowd - allowed);
-  }
-}
-
-bool ClientBudget::is_latecomer(const ClientAccount& account) const {
-  if (!is_crowded()) {
+  if ((resource == Resource::memory && !admit_to_memory(account, amount)) ||
+      (resource == Resource::watches && !admit_standing(account, watch_percent))) {
+    record_refusal(account, Resource::memory);
     return false;
   }
-  const std::lock_guard lock(mutex_);
-  return std::ranges::count(latecomers_, &account) > 0;
-}
-
-// Watches stay, so they must not take the room for which large requests would then wait in vain.
-bool ClientBudget::admit_watch(const ClientAccount& account) {
-  if (!is_crowded()) {
-    return true;
+  if (resource != Resource::memory && !admit_to_count(account, resource, amount)) {
+    record_refusal(account, resource);
+    return false;
   }
-  const bool is_late = is_latecomer(account);
-  const std::lock_guard lock(mutex_);
-  tally(authenticated_sum, false);
-  const bool is_packed =
-      pools_[authenticated_sum].modest_memory > admission_limit() + options_.limits.memory / 64;
-  const std::size_t maximum = limit(authenticated_sum, Resource::memory);
-  const bool is_small = account.user_node_->held.memory <= maximum / 16;
-  if (!is_late && (!is_packed || is_small)) {
-    return true;
-  }
-  record_refusal(account, Resource::memory);
-  return false;
-}
-
-bool ClientBudget::admit_to_memory(ClientAccount& account) {
-  if (!is_crowded()) {
-    latecomers_.clear();
-    return true;
-  }
-  if (account.trust_ == Trust::anonymous) {
-    return true;
-  }
-  latecomers_.remove(&account);
-  tally(authenticated_sum, false);
-  const std::size_t maximum = limit(authenticated_sum, Resource::memory);
-  const bool is_admin = account.trust_ == Trust::admin;
-  const bool is_small_admin = is_admin && account.user_node_->held.memory <= maximum / 16;
-  const bool can_others_give_way =
-      pools_[authenticated_sum].modest_memory < maximum / 2 ||
-      find_rival(account, Resource::memory, maximum / 16) != Rival::none;
-  if (is_small_admin || can_others_give_way) {
-    return true;
-  }
-  if (latecomers_.size() == latecomers_max) {
-    ClientAccount& oldest = *latecomers_.front();
-    if (!is_admin && Clock::now() < oldest.opened_at_ + options_.idle_eviction_after) {
-      return false;
-    }
-    evict(oldest, Resource::memory);
-  }
-  latecomers_.push_back(&account);
   return true;
 }
 
-bool ClientBudget::admit_connection(ClientAccount& account) {
-  const Sum sum = sum_of(account);
-  const std::size_t maximum = limit(sum, Resource::connections);
-  if (used(sum, Resource::connections) <= maximum) {
+bool ClientBudget::admit_to_memory(ClientAccount& account, std::size_t bytes) {
+  if (account.trust_ == Trust::anonymous) {
+    return false;
+  }
+  if (fits(bytes, waiting_percent) || is_small_admin(account, Resource::memory, bytes)) {
     return true;
   }
-  // Evicting several connections at once spreads the cost of comparing all of them.
-  const std::size_t needed = 1 + maximum / 1024;
-  const Rival rival =
-      sum == anonymous_sum ? Rival::user : find_rival(account, Resource::connections, 0);
-  if (rival != Rival::none) {
-    return evict_rivals(sum, &account, rival, Resource::connections, needed) ||
-           sum == anonymous_sum;
+  const Rival rival = find_rival(account, memory_counter, std::max(bytes, guaranteed_bytes()));
+  if (rival == Rival::other_user) {
+    return fits(bytes, small_percent) || make_room(account, bytes);
   }
+  const bool is_modest = account.held(memory_counter) <= modest_amounts.memory;
+  return bytes <= small_request_bytes_max && (is_modest || rival == Rival::same_user) &&
+         fits(bytes, small_percent);
+}
+
+bool ClientBudget::make_room(const ClientAccount& account, std::size_t bytes) {
+  const std::size_t wanted = used(authenticated_sum, Resource::memory) + bytes;
+  const std::size_t excess = wanted - std::min(wanted, percent_of_memory(small_percent));
+  return evict_largest(authenticated_sum, &account, Resource::memory, excess + guaranteed_bytes());
+}
+
+bool ClientBudget::admit_standing(ClientAccount& account, std::size_t percent) {
+  if (account.trust_ == Trust::anonymous || has_standing_room(percent) ||
+      is_small_admin(account, Resource::memory, 0)) {
+    return true;
+  }
+  if (find_rival(account, memory_counter, guaranteed_bytes()) != Rival::other_user) {
+    return false;
+  }
+  return has_standing_room(large_percent) || make_room(account, 0);
+}
+
+// The reserve has two halves, so that a user's new connections cannot use up that for other users.
+bool ClientBudget::admit_to_count(ClientAccount& account, Resource resource, std::size_t amount) {
+  const Sum sum = sum_of(account);
+  const std::size_t maximum = limit(sum, resource);
+  const std::size_t wanted = used(sum, resource) + amount;
+  if (wanted <= maximum || is_small_admin(account, resource, amount)) {
+    return true;
+  }
+  const std::size_t measure = counter_of(resource);
+  const bool is_modest_stranger =
+      sum == anonymous_sum && account.held(measure) + amount <= modest_amounts[resource];
+  const Rival rival = is_modest_stranger ? Rival::other_user : find_rival(account, measure, amount);
+  const std::size_t reserve = maximum / reserve_divisor;
+  if (rival != Rival::other_user) {
+    return rival == Rival::same_user && wanted <= maximum + reserve / 2;
+  }
+  if (wanted <= maximum + reserve) {
+    return true;
+  }
+  if (!is_released_by_eviction(resource)) {
+    const std::size_t all_modest = limit(sum, Resource::connections) * modest_amounts[resource];
+    return is_modest_stranger && wanted <= all_modest;
+  }
+  return evict_largest(
+      sum, &account, resource, wanted - maximum - reserve + maximum / little_divisor);
+}
+
+std::optional<Resource> ClientBudget::admit_connection(ClientAccount& account) {
+  const Sum sum = sum_of(account);
+  const bool has_place = used(sum, Resource::connections) <= limit(sum, Resource::connections) ||
+                         replace_connection(account);
+  if (!has_place) {
+    return Resource::connections;
+  }
+  if (sum == anonymous_sum) {
+    return std::nullopt;
+  }
+  const bool has_memory =
+      admit_to_memory(account, 0) && (admit_standing(account, large_percent) ||
+                                      replace_idle_connection(account, Resource::memory));
+  return has_memory ? std::nullopt : std::optional(Resource::memory);
+}
+
+bool ClientBudget::replace_connection(ClientAccount& account) {
+  constexpr Resource scarce = Resource::connections;
+  const Sum sum = sum_of(account);
+  // Evicting several connections at once spreads the cost of comparing all of them.
+  constexpr std::size_t connections_per_eviction = 1024;
+  const std::size_t needed = 1 + limit(sum, scarce) / connections_per_eviction;
+  if (sum == anonymous_sum) {
+    evict_largest(sum, &account, scarce, needed);
+    return true;
+  }
+  if (find_rival(account, counter_of(scarce), 0) == Rival::other_user) {
+    return evict_largest(sum, &account, scarce, needed);
+  }
+  if (replace_idle_connection(account, scarce)) {
+    return true;
+  }
+  if (!is_small_admin(account, scarce, 0)) {
+    return false;
+  }
+  evict_largest(sum, &account, scarce, 1);
+  return true;
+}
+
+bool ClientBudget::replace_idle_connection(const ClientAccount& account, Resource scarce) {
   ClientAccount* idlest = nullptr;
-  Clock::time_point idle_since = Clock::now() - options_.idle_eviction_after;
+  Clock::time_point idle_since = options_.now() - options_.idle_eviction_after;
   for (const auto& [name, address] : account.user_node_->addresses) {
     for (ClientAccount* other : address.accounts) {
-      if (other != &account && other->held(Resource::connections) > 0 &&
-          other->idle_since_.load() <= idle_since) {
+      if (other != &account && !other->is_gone() && other->idle_since_.load() <= idle_since) {
         idlest = other;
         idle_since = other->idle_since_;
       }
     }
   }
   if (idlest != nullptr) {
-    evict(*idlest, Resource::connections);
-    return true;
+    evict(*idlest, scarce);
   }
-  if (account.trust_ == Trust::admin) {
-    evict_rivals(sum, &account, Rival::user, Resource::connections, 1);
-  }
-  return account.trust_ == Trust::admin;
+  return idlest != nullptr;
 }
 
+// ---- Waiting ----
+
+bool ClientBudget::reserve(ClientAccount& account, MemoryUse use, std::size_t bytes, Turn& turn) {
+  Waiters& waiters = waiters_for(use);
+  if (account.is_evicted_) {
+    return false;
+  }
+  if (account.trust_ == Trust::anonymous || (!waiters.exist && is_plentiful(use, bytes))) {
+    return true;
+  }
+  const std::lock_guard lock(mutex_);
+  const Clock::time_point now = options_.now();
+  const std::size_t ahead = waiters.line.bytes_ahead(turn.place_ ? turn.place_->number : 0, now);
+  waiters.exist = !waiters.line.empty();
+  if (is_plentiful(use, ahead + bytes)) {
+    return true;
+  }
+  if (ahead == 0 && in_progress(use) <= guaranteed_bytes()) {
+    waiters.overdraft = bytes;
+    return true;
+  }
+  if (in_progress(use) + ahead + bytes <= guaranteed_bytes() ||
+      may_overtake(account, use, bytes, turn)) {
+    return true;
+  }
+  if (!turn.place_) {
+    turn.place_.reset(new Turn::Place{shared_from_this(), use, waiters.line.take_number(), now});
+    record_refusal(account, Resource::memory);
+  }
+  waiters.line.wait(turn.place_->number, bytes, now);
+  waiters.exist = true;
+  return false;
+}
+
+// Work is compared apart from the rest, so that a user with many watches does not wait for the slow
+// transfers of a user without any.
+bool ClientBudget::may_overtake(ClientAccount& account,
+                                MemoryUse use,
+                                std::size_t bytes,
+                                const Turn& turn) {
+  if (is_small_admin(account, Resource::memory, bytes)) {
+    return true;
+  }
+  const std::size_t margin = std::max(bytes, guaranteed_bytes());
+  const Rival by_memory = find_rival(account, memory_counter, margin);
+  const Rival rival = std::max(by_memory, find_rival(account, work_measure, margin));
+  if (rival != Rival::other_user) {
+    // Requests that overtook would take the room for the input of those that wait.
+    return rival == Rival::same_user && use == MemoryUse::response && fits(bytes, waiting_percent);
+  }
+  if (fits(bytes, small_percent)) {
+    return true;
+  }
+  const bool is_impatient = turn.place_ && options_.now() - turn.place_->since >= patience;
+  return is_impatient && by_memory == Rival::other_user && make_room(account, bytes);
+}
+
+// ---- Comparing consumers ----
+
+bool ClientBudget::is_small_admin(const ClientAccount& account,
+                                  Resource resource,
+                                  std::size_t amount) {
+  if (account.trust_ != Trust::admin) {
+    return false;
+  }
+  tally(authenticated_sum, false);
+  const std::size_t measure = counter_of(resource);
+  const std::size_t held = std::max(account.user_node_->held[measure], account.held(measure));
+  return held + amount <=
+         std::max(options_.limits[resource] / little_divisor, modest_amounts[resource]);
+}
+
+// The factor keeps two consumers of similar size from evicting each other in turns.
 ClientBudget::Rival ClientBudget::find_rival(const ClientAccount& account,
-                                             Resource resource,
+                                             std::size_t measure,
                                              std::size_t amount) {
   const Sum sum = sum_of(account);
   tally(sum, false);
-  const std::size_t own = account.held(resource);
+  const std::size_t own = account.held(measure);
   const auto has_larger_child = [&](const budget_tree::Tally& parent, std::size_t tallied) {
-    return is_clearly_larger(
-        resource, parent.largest_child[resource], std::max(tallied, own) + amount);
+    return parent.largest_child[measure] > 2 * (std::max(tallied, own) + amount);
   };
-  if (has_larger_child(pools_[sum], account.user_node_->held[resource])) {
-    return Rival::user;
+  if (has_larger_child(pools_[sum], account.user_node_->held[measure])) {
+    return Rival::other_user;
   }
-  if (has_larger_child(*account.user_node_, account.address_node_->held[resource])) {
-    return Rival::address;
-  }
-  if (has_larger_child(*account.address_node_, own)) {
-    return Rival::connection;
+  if (has_larger_child(*account.user_node_, account.address_node_->held[measure]) ||
+      has_larger_child(*account.address_node_, own)) {
+    return Rival::same_user;
   }
   return Rival::none;
 }
 
 // ---- Eviction ----
 
-bool ClientBudget::evict_rivals(
-    Sum sum, const ClientAccount* requester, Rival rival, Resource resource, std::size_t needed) {
+// All connections can receive a TLS record at the same moment, which they hold until their turn.
+// Evicted connections are about to release the shared output that they reference.
+std::size_t ClientBudget::tolerated_excess() const {
+  constexpr std::size_t read_buffer_bytes = 40 << 10;
+  const std::size_t read_buffers =
+      std::min(used(authenticated_sum, Resource::connections) * read_buffer_bytes,
+               options_.limits.memory / reserve_divisor);
+  return read_buffers + waiters_[0].overdraft + waiters_[1].overdraft +
+         used(evicted_sum, shared_counter);
+}
+
+void ClientBudget::enforce_memory_limit() {
+  for (const Sum sum : {anonymous_sum, authenticated_sum}) {
+    const std::size_t maximum = limit(sum, Resource::memory);
+    if (used(sum, Resource::memory) <= maximum) {
+      continue;
+    }
+    const std::lock_guard lock(mutex_);
+    const std::size_t ceiling = maximum + (sum == authenticated_sum ? tolerated_excess() : 0);
+    if (const std::size_t total = used(sum, Resource::memory); total > ceiling) {
+      evict_largest(sum, nullptr, Resource::memory, total - ceiling + maximum / little_divisor);
+    }
+  }
+}
+
+bool ClientBudget::evict_largest(Sum sum,
+                                 const ClientAccount* spared,
+                                 Resource resource,
+                                 std::size_t needed) {
   ensure(is_released_by_eviction(resource), "an eviction releases the scarce resource");
-  ensure(requester != nullptr || rival == Rival::user, "only a requester has closer rivals");
   budget_tree::Pool& pool = pools_[sum];
-  if (pool.users.empty() || Clock::now() < pool.next_eviction_at) {
+  if (pool.users.empty() || options_.now() < pool.next_eviction_at) {
     return false;
   }
   tally(sum, true);
-  if (requester != nullptr) {  // It cannot be evicted, so it must not attract the choice.
-    const std::size_t own =
-        std::min(requester->held(resource), requester->address_node_->held[resource]);
-    requester->address_node_->held[resource] -= own;
-    requester->user_node_->held[resource] -= own;
+  const std::size_t measure = counter_of(resource);
+  if (spared != nullptr) {  // It cannot be evicted, so it must not attract the choice.
+    const std::size_t own = std::min(spared->held(measure), spared->address_node_->held[measure]);
+    spared->address_node_->held[measure] -= own;
+    spared->user_node_->held[measure] -= own;
   }
+  budget_tree::User& user = largest_node(pool.users, measure);
   std::size_t total = 0;
   while (total < needed) {
-    budget_tree::User& user =
-        rival == Rival::user ? largest_node(pool.users, resource) : *requester->user_node_;
-    budget_tree::Address& address = rival == Rival::connection
-                                        ? *requester->address_node_
-                                        : largest_node(user.addresses, resource);
-    // After an eighth of this address's amount, another address may be the largest.
-    const std::size_t step = std::min(needed - total, address.held[resource] / 8 + 1);
-    const std::size_t released = evict_from(address, requester, resource, step);
+    budget_tree::Address& address = largest_node(user.addresses, measure);
+    const std::size_t released = evict_from(address, spared, resource, needed - total);
     if (released == 0) {
       break;  // The largest consumer has closed its connections. Others must not pay for it.
     }
-    address.held[resource] -= std::min(released, address.held[resource]);
-    user.held[resource] -= std::min(released, user.held[resource]);
+    address.held[measure] -= std::min(released, address.held[measure]);
     total += released;
   }
   if (total == 0) {
@@ -846,7 +874,7 @@ std::size_t ClientBudget::evict_from(budget_tree::Address& address,
   using Rank = std::tuple<std::size_t, Clock::duration, Clock::duration>;
   std::vector<std::pair<Rank, ClientAccount*>> candidates;
   for (ClientAccount* account : address.accounts) {
-    const std::size_t amount = account->held(resource);
+    const std::size_t amount = account->held(counter_of(resource));
     if (account != spared && !account->is_closed_ && amount > 0) {
       const Clock::duration opened = account->opened_at_.time_since_epoch();
       const Clock::duration since = account->trust_ == Trust::anonymous
@@ -861,7 +889,7 @@ std::size_t ClientBudget::evict_from(budget_tree::Address& address,
   std::size_t released = 0;
   for (; released < needed && !candidates.empty(); candidates.pop_back()) {
     std::ranges::pop_heap(candidates, by_rank);
-    released += candidates.back().second->held(resource);
+    released += candidates.back().second->held(counter_of(resource));
     evict(*candidates.back().second, resource);
   }
   return released;
@@ -870,9 +898,8 @@ std::size_t ClientBudget::evict_from(budget_tree::Address& address,
 void ClientBudget::evict(ClientAccount& account, Resource scarce) {
   ensure(!account.is_evicted_, "a connection is evicted at most once");
   account.is_evicted_ = true;
-  latecomers_.remove(&account);
   for (std::size_t counter = 0; counter < ClientAccount::counter_count; ++counter) {
-    if (counter == shared_counter || is_released_by_eviction(static_cast<Resource>(counter))) {
+    if (counter >= resource_count || is_released_by_eviction(static_cast<Resource>(counter))) {
       move_counter(account, counter, evicted_sum);
     }
   }
@@ -891,7 +918,7 @@ void ClientBudget::record_refusal(const ClientAccount& account, Resource scarce)
 void ClientBudget::log_shortage(const ClientAccount& account,
                                 Resource scarce,
                                 std::string_view consequence) {
-  const Clock::time_point now = Clock::now();
+  const Clock::time_point now = options_.now();
   if (!options_.logger || now < next_log_at_[counter_of(scarce)]) {
     return;
   }
@@ -904,16 +931,16 @@ void ClientBudget::log_shortage(const ClientAccount& account,
                                    ? account.address_
                                    : fmt::format("user {} at {}", account.user_, account.address_);
   const std::string advice = is_adjustable ? "; to allow more, raise " + options_.flag : "";
-  options_.logger(fmt::format(
-      "{} have reached the limit of {}, so the largest consumer, {}, was {}; {} refusals and {} "
-      "disconnections so far{}",
-      clients,
-      describe_limit(scarce, limit(sum_of(account), scarce)),
-      consumer,
-      consequence,
-      refusals_[scarce],
-      evictions_[scarce],
-      advice));
+  options_.logger(
+      fmt::format("{} have reached the limit of {}, so {} was {}; {} refusals and {} "
+                  "disconnections so far{}",
+                  clients,
+                  describe_limit(scarce, limit(sum_of(account), scarce)),
+                  consumer,
+                  consequence,
+                  refusals_[scarce],
+                  evictions_[scarce],
+                  advice));
 }
 
 // ---- The tree of accounts ----
@@ -945,30 +972,22 @@ void ClientBudget::move_counter(ClientAccount& account, std::size_t counter, Sum
 
 void ClientBudget::tally(Sum sum, bool force) {
   budget_tree::Pool& pool = pools_[sum];
-  const Clock::time_point now = Clock::now();
+  const Clock::time_point now = options_.now();
   if (!force && now < pool.tally_expires_at) {
     return;
   }
   std::size_t accounts = 0;
   static_cast<budget_tree::Tally&>(pool) = {};
-  pool.modest_memory = 0;
-  pool.unsent_bytes = 0;
   for (auto& [user_name, user] : pool.users) {
     static_cast<budget_tree::Tally&>(user) = {};
     for (auto& [address_name, address] : user.addresses) {
       static_cast<budget_tree::Tally&>(address) = {};
       for (const ClientAccount* account : address.accounts) {
-        ResourceAmounts amounts;
-        for (std::size_t counter = 0; counter < resource_count; ++counter) {
-          amounts.*resource_fields[counter] = account->held(static_cast<Resource>(counter));
+        budget_tree::Amounts amounts{};
+        for (std::size_t measure = 0; measure < amounts.size(); ++measure) {
+          amounts[measure] = account->held(measure);
         }
         add_child(address, amounts);
-        if (!account->is_gone()) {
-          pool.unsent_bytes += account->unsent_bytes_;
-        }
-        if (amounts.memory <= modest_amounts.memory + amounts.watches * watch_bytes_typical) {
-          pool.modest_memory += amounts.memory;
-        }
       }
       accounts += address.accounts.size();
       add_child(user, address.held);

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "net/clients/activity.hpp"
+#include "net/clients/waiting_line.hpp"
 
 #include <array>
 #include <atomic>
@@ -12,6 +13,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -23,29 +25,40 @@
 // take everything. Therefore every connection has a ClientAccount, to which the code that holds
 // something for the connection adds a Charge. The ClientBudget sums the accounts of all threads.
 //
-// While a resource is plentiful, one client may use all of it, as a kube-apiserver does. Under
-// contention, the largest consumer gives way. It is found from the top down: the user who holds the
-// most, that user's address that holds the most, and that address's connection that holds the most.
-// Opening more connections thus gains a client nothing.
+// The limit on memory never changes, and one client may use all of it, as a kube-apiserver does.
+// What a client may add depends on how full the memory is:
 //
-// * From three quarters of the memory limit, the largest consumers are throttled: their connections
-//   are read, and start new work, only for a moment every 100 ms. From seven eighths, they are
-//   refused more memory. At the limit, their connections are evicted (closed).
-// * Large requests and responses wait from seven eighths, so a burst of them evicts nobody. Small
-//   consumers go first, and displace a dominant one only if it releases nothing for two seconds.
-// * Many small clients could fill the memory without any being large. From admission_limit(), new
-//   connections are therefore latecomers, unless a larger consumer can give way. Latecomers cannot
-//   watch, and take turns in a few places, which lets an operator in even without authentication.
-// * At the limit for streams, watches or requests, the largest consumer is refused, while clients
-//   that hold less than half as much are served from a reserve of up to a quarter of the limit.
-//   When the reserve for streams or watches is used up, the largest consumer is evicted.
-// * At the connection limit, a new connection replaces one of a larger consumer, or an idle one.
-// * Connections that have shown no valid certificate or token share separate, small limits. They
-//   never cause the eviction of an authenticated connection. The oldest of them gives way, because
-//   a legitimate client authenticates within moments.
+//   what                          until                         and then
+//   a watch                       standing memory reaches 75%   it is refused
+//   a connection                  standing memory reaches 80%   it replaces an idle one, or fails
+//   a large request or response   all memory reaches 80%        it waits for its turn
+//   input that has to wait        all memory reaches 85%        the call is refused
+//   a small call                  all memory reaches 90%        the call is refused
+//
+// Standing memory is that of connections and watches, which waiting does not release.
+//
+// Waiting always ends. A request reserves all that it needs before it runs, and afterward waits
+// only for the memory of its response, which waits for nothing but its client. Each of the two
+// kinds has a guaranteed share, in which the oldest waiter runs however full the memory is, and no
+// newer one may take the room that the oldest needs. What the waiting requests hold is thus never
+// what they wait for. A client that stalls while others wait loses its stream after five seconds.
+//
+// The largest consumer is found from the top down: the user who holds the most, that user's address
+// that holds the most, and that address's connection that holds the most. Opening more connections
+// thus gains a client nothing.
+//
+// * A client that holds less than half as much as another one may go further than the table says,
+//   and a quarter beyond the limits on streams, watches and requests. If that is not enough and the
+//   largest consumer is another user, that user's connections are evicted (closed).
 // * An administrator who holds little is never refused.
+// * Connections that have shown no valid certificate or token have separate limits, and count
+//   toward none of the above. Beyond a small reserve, they use the memory that the others leave
+//   free, and are evicted when the others need it. The oldest goes first, because a legitimate
+//   client authenticates within moments.
+// * Some memory cannot be refused, such as the headers that a client sends and never completes. If
+//   that takes the sum beyond the limit, the largest consumer is evicted.
 //
-// Charging costs two atomic additions. The accounts are compared only under contention.
+// Charging costs a few atomic additions. The accounts are compared only under contention.
 
 namespace graftd::net {
 
@@ -67,6 +80,16 @@ inline constexpr std::size_t resource_count = 6;
 // Returns the name of `resource` for metric labels and log fields, for example "request_bytes".
 std::string_view name_of(Resource resource);
 
+// The kinds of Resource::memory that the budget tells apart. The rest of it belongs to requests
+// that are small or wait.
+enum class MemoryUse : std::uint8_t {
+  standing,  // Connections, long-lived streams and watches.
+  request,   // What large requests have reserved for their message and its copies.
+  // Responses that are being produced or sent. Whoever holds some must not wait for more.
+  response,
+};
+inline constexpr std::size_t memory_use_count = 3;
+
 // An amount of each Resource.
 struct ResourceAmounts {
   std::size_t memory = 0;  // In bytes.
@@ -84,54 +107,37 @@ struct ResourceAmounts {
 // every client is a `user`.
 enum class Trust : std::uint8_t { anonymous, user, admin };
 
-// The parts of the budget's memory that one connection may fill with each kind of work, in bytes.
-// A client that is merely fast reaches them first, and is slowed instead of evicted.
-struct ConnectionShares {
-  // While unary responses of this size wait for the client to read, no new unary call starts.
-  std::size_t unsent_bytes = 8 << 20;
-  // The large messages that are being received or queued. Further ones wait.
-  std::size_t reserved_bytes = 16 << 20;
-  // A small or a large unary call waits while the active calls may need more than this. Large calls
-  // have the lower limit, so that they leave room for small ones.
-  std::size_t small_call_bytes = 224 << 20;
-  std::size_t large_call_bytes = 56 << 20;
-  // The watches with long keys on one stream. Further ones are rejected.
-  std::size_t large_watch_bytes = 28 << 20;
-  // The events of one revision for one watch. A revision that needs more cancels the watch.
-  std::size_t watch_response_bytes = (448 << 20) - (448 << 20) / 5;
-
-  bool operator==(const ConnectionShares&) const = default;
-};
-
 // The settings of a ClientBudget. A node derives its limits in net/service/overload.hpp.
 struct ClientBudgetOptions {
-  // The limits for all authenticated connections together, without spare memory.
+  // The limits for all authenticated connections together.
   ResourceAmounts limits{.memory = 448 << 20,
                          .connections = 16'384,
                          .streams = 200'000,
                          .watches = 200'000,
                          .requests = 6144,
                          .request_bytes = 48 << 20};
-  // The limits for all anonymous connections together, in addition to `limits`.
-  ResourceAmounts anonymous_limits{.memory = 64 << 20,
+  // The limits for all anonymous connections together, in addition to `limits`. Their memory is a
+  // reserve, which they may exceed by what the other connections leave free.
+  ResourceAmounts anonymous_limits{.memory = 4 << 20,
                                    .connections = 1024,
                                    .streams = 2048,
                                    .watches = 0,
                                    .requests = 512,
                                    .request_bytes = 2 << 20};
-  ConnectionShares connection_shares{};
   // Optional. Returns true while the server requires credentials. New connections then start as
   // Trust::anonymous; otherwise they start as Trust::user. Must be thread-safe.
   std::function<bool()> requires_credentials{};
   // Optional. Receives a log message, at most once a minute for each resource, when clients are
   // evicted or refused. Must be thread-safe.
   std::function<void(const std::string& message)> logger{};
-  // How long a connection must have been idle before a new connection of the same user and address
-  // may replace it.
+  // How long a connection must have been idle before a new connection of the same user may
+  // replace it.
   std::chrono::milliseconds idle_eviction_after{1000};
   // The flag that raises the limits, for error messages. Empty if there is none.
   std::string flag{};
   ActivityOptions activity{};
+  // The clock. Must be thread-safe.
+  std::function<std::chrono::steady_clock::time_point()> now = std::chrono::steady_clock::now;
 };
 
 // A snapshot of the metrics of a ClientBudget.
@@ -139,7 +145,7 @@ struct ClientBudgetStats {
   ResourceAmounts used;            // By authenticated connections.
   ResourceAmounts anonymous_used;  // By anonymous connections.
   ResourceAmounts evictions;       // Connections closed since the start, by the scarce resource.
-  ResourceAmounts refusals;        // Failed try_charge() calls since the start.
+  ResourceAmounts refusals;        // Times that a client was refused or began to wait.
 };
 
 // Immutable bytes that several connections send, such as an encoded watch event. Create them with
@@ -152,10 +158,14 @@ class ClientBudget;
 // The tree in which a ClientBudget compares accounts. Internal to client_budget.cpp.
 namespace budget_tree {
 
+// The amounts by which accounts are compared: one for each Resource, and then the memory of the
+// requests and responses in progress.
+using Amounts = std::array<std::size_t, resource_count + 1>;
+
 // The result of the latest comparison, for one node of the tree.
 struct Tally {
-  ResourceAmounts held;           // By all accounts below the node.
-  ResourceAmounts largest_child;  // By the child that holds the most of each resource.
+  Amounts held{};           // By all accounts below the node.
+  Amounts largest_child{};  // By the child that holds the most of each.
 };
 
 struct Address : Tally {
@@ -168,8 +178,6 @@ struct User : Tally {
 
 // All anonymous or all authenticated accounts.
 struct Pool : Tally {
-  std::size_t modest_memory = 0;  // Held by the connections that hold little: the crowd.
-  std::size_t unsent_bytes = 0;
   std::map<std::string, User, std::less<>> users;
   std::chrono::steady_clock::time_point tally_expires_at{};
   // No eviction is attempted before this time, because the last attempt found no candidate.
@@ -211,6 +219,30 @@ class Charge {
   std::size_t amount_ = 0;
 };
 
+// A request's place among those that wait for memory; see ClientAccount::try_reserve(). A
+// default-constructed or moved-from Turn has no place. May be destroyed on any thread.
+class Turn {
+ public:
+  // Gives up the place, if there is one.
+  void reset() { place_.reset(); }
+
+ private:
+  friend class ClientBudget;
+
+  struct Place {
+    std::shared_ptr<ClientBudget> budget;
+    MemoryUse use;
+    std::uint64_t number;
+    std::chrono::steady_clock::time_point since;
+  };
+
+  struct Leave {
+    void operator()(Place* place) const;
+  };
+
+  std::unique_ptr<Place, Leave> place_;
+};
+
 // The resources that one connection holds. Created by ClientBudget::open_account(). Use it only on
 // the connection's thread.
 class ClientAccount : public std::enable_shared_from_this<ClientAccount> {
@@ -226,8 +258,6 @@ class ClientAccount : public std::enable_shared_from_this<ClientAccount> {
   ClientAccount& operator=(const ClientAccount&) = delete;
 
   ClientBudget& budget() const { return *budget_; }
-
-  ConnectionShares shares() const;
 
   // Returns the client's IPv4 address, or the /64 prefix of its IPv6 address, without the port.
   const std::string& address() const { return address_; }
@@ -247,31 +277,40 @@ class ClientAccount : public std::enable_shared_from_this<ClientAccount> {
 
   // Records that the client has presented a valid certificate or token of `user`, and moves the
   // account out of the anonymous limits. `user` is empty on a server that requires no credentials.
-  // The first user keeps the connection; later calls can only raise the trust. May evict another
-  // connection, or this one if its user already holds the most connections and none of them is
-  // idle. Cheap if nothing changes, so call it for every request.
+  // The first user keeps the connection; later calls can only raise the trust. Evicts this
+  // connection if it was anonymous and ClientBudget::open_account() would refuse it. Cheap if
+  // nothing changes, so call it for every request.
   void identify(std::string_view user, Trust trust);
 
-  // Records whether the connection has no request or stream open. Among the connections of one
-  // address, the one that has been idle the longest is evicted first.
+  // Repeats the decision of ClientBudget::open_account(), for a connection that is about to need
+  // much more memory. Returns false if the connection has to give way.
+  bool admit_again();
+
+  // Records whether the connection has no request or stream open. The one that has been idle the
+  // longest is the first to be replaced.
   void set_idle(bool is_idle);
 
-  // Counts `amount` of something that already exists, such as a response. Never fails. If the sum
-  // exceeds its limit, the largest consumers are evicted, which may include this connection.
+  // Counts `amount` of something that already exists, such as a response. Never fails. If the
+  // memory exceeds its limit, the largest consumers are evicted, which may include this connection.
   // Thread-safe.
   Charge charge(Resource resource, std::size_t amount);
 
+  // Like charge() for Resource::memory, for `bytes` of the kind `use`.
+  Charge charge(MemoryUse use, std::size_t bytes);
+
   // Counts `amount` of something that the caller is about to allocate or start. Returns an empty
-  // Charge if the resource is scarce and this connection belongs to the largest consumer. The
-  // caller then waits, or rejects the request with describe_refusal().
+  // Charge if the budget refuses it. The caller then rejects the request with describe_refusal(),
+  // or waits if the resource is not memory.
   Charge try_charge(Resource resource, std::size_t amount = 1);
 
-  // Returns true if work that needs `bytes` of memory should start now, and false if it should wait
-  // for the work of other connections to end. Thread-safe.
-  bool has_room_for(std::size_t bytes);
-
-  // Returns true if both has_room_for() and try_charge() allow `bytes` of memory. Charges nothing.
+  // Returns true if try_charge() allows `bytes` of memory. Charges nothing.
   bool can_allocate(std::size_t bytes);
+
+  // Reserves `bytes` for a large request or response. Returns an empty Charge if it has to wait,
+  // and then records its place in `turn`. The caller asks again every retry_interval, and resets
+  // `turn` once it waits no longer. Requires: `use` is not `standing`, and the request holds no
+  // memory of this kind or of a response. Thread-safe.
+  Charge try_reserve(MemoryUse use, std::size_t bytes, Turn& turn);
 
   // Like try_charge(), for the memory of a request with this many protobuf fields or JSON values,
   // from parsing until its response. A few fields are covered by the charge for the request itself.
@@ -281,21 +320,12 @@ class ClientAccount : public std::enable_shared_from_this<ClientAccount> {
   // are compared, but the budget's sum contains them only once.
   Charge charge_shared(std::size_t bytes);
 
-  // Records how much of the charged memory is output that waits for the client to read.
-  void set_unsent_bytes(std::size_t bytes) {
-    unsent_bytes_.store(bytes, std::memory_order_relaxed);
-  }
+  // Returns true if the connection has a request in progress. Thread-safe.
+  bool has_requests() const;
 
-  // Returns true if memory is scarce and this connection is among the largest consumers. The
-  // connection should then not be read or produce output, and should check again after each write
-  // and every throttle_interval. Returns false for a moment every 100 ms, so that a connection that
-  // can release memory only by making progress is not stuck. Takes no lock while memory is
-  // plentiful.
-  bool is_throttled();
-
-  // Returns true while memory is scarce and this connection is among the largest consumers. Unlike
-  // is_throttled(), it grants no moments of progress. Thread-safe.
-  bool holds_too_much_memory();
+  // Returns true if other clients may be waiting for the memory of this connection's requests and
+  // responses. It may then stall only for contended_stall_timeout. Thread-safe.
+  bool holds_up_others() const;
 
   // Returns the user that identify() recorded, or an empty string. Thread-safe; takes a lock.
   std::string user() const;
@@ -329,10 +359,10 @@ class ClientAccount : public std::enable_shared_from_this<ClientAccount> {
   // Returns the error message for a failed try_charge(): which limit was reached and what to do.
   std::string describe_refusal(Resource resource) const;
 
-  static constexpr std::chrono::milliseconds throttle_interval{20};
+  // How often a waiting request asks again, because the budget does not report when there is room.
+  static constexpr std::chrono::milliseconds retry_interval{20};
 
-  // How long a client may leave its output unread while holds_too_much_memory(), because other
-  // clients may be waiting for that memory.
+  // How long a client may neither send nor read while holds_up_others().
   static constexpr std::chrono::seconds contended_stall_timeout{5};
 
  private:
@@ -341,14 +371,17 @@ class ClientAccount : public std::enable_shared_from_this<ClientAccount> {
 
   using Clock = std::chrono::steady_clock;
 
-  // There is a counter for each Resource, and one for the referenced SharedOutput.
-  static constexpr std::size_t counter_count = resource_count + 1;
+  // There is a counter for each Resource, one for each MemoryUse, which is a part of the one for
+  // the memory, and one for the referenced SharedOutput.
+  static constexpr std::size_t counter_count = resource_count + memory_use_count + 1;
 
-  // Adds `delta` to a counter and to the budget's sum. Returns the new sum. Thread-safe.
-  std::int64_t add(std::size_t counter, std::int64_t delta);
+  // Adds `delta` to a counter and to the budget's sum. Thread-safe.
+  void add(std::size_t counter, std::int64_t delta);
+  // Like add(), but also evicts connections if the memory limit is exceeded.
   void grow(std::size_t counter, std::size_t amount);
-  // Returns the amount by which this account is compared with others.
-  std::size_t held(Resource resource) const;
+  std::size_t read(std::size_t counter) const;
+  // Returns an item of the budget_tree::Amounts by which this account is compared with others.
+  std::size_t held(std::size_t measure) const;
 
   const std::shared_ptr<ClientBudget> budget_;
   const std::string address_;
@@ -356,16 +389,14 @@ class ClientAccount : public std::enable_shared_from_this<ClientAccount> {
   std::atomic<Trust> trust_;
   std::atomic<bool> is_evicted_ = false;
   std::atomic<int> socket_fd_ = -1;
-  std::atomic<std::size_t> unsent_bytes_ = 0;
+  bool stays_anonymous_ = false;  // See ClientBudget::open_anonymous_account().
   std::uint64_t user_id_ = 0;
   std::size_t failed_logins_ = 0;
   // The two lowest bits of each counter name the sum that contains it. A charge that is released on
   // another thread therefore finds the right sum even while the account moves.
   std::array<std::atomic<std::int64_t>, counter_count> held_{};
-  const Clock::time_point opened_at_ = Clock::now();
+  const Clock::time_point opened_at_;
   std::atomic<Clock::time_point> idle_since_ = Clock::time_point::max();
-  Clock::time_point paused_until_{};   // The end of the current throttling pause.
-  Clock::time_point resumed_until_{};  // The end of the moment that follows the pause.
 
   // Written only under the budget's mutex.
   std::string user_;
@@ -385,13 +416,14 @@ class ClientBudget : public std::enable_shared_from_this<ClientBudget> {
   explicit ClientBudget(ClientBudgetOptions options = {}) : options_(std::move(options)) {}
 
   // Creates the account for a new connection from `remote` ("ip:port"), and counts the connection
-  // until ClientAccount::close(). At the connection limit, evicts another connection. Returns null
-  // if the new connection itself has to give way, which never happens to an anonymous one.
+  // until ClientAccount::close(). If there is no room, evicts an idle connection of the same user,
+  // or connections of a much larger one. Returns null if the new connection itself has to give way,
+  // which never happens to an anonymous one.
   std::shared_ptr<ClientAccount> open_account(std::string_view remote,
                                               ClientAccount::EvictCallback on_evicted);
 
-  // Like open_account(), but the account is anonymous even if no credentials are required, so the
-  // result is never null. A server uses it to find out whether a refused connection is a probe.
+  // Like open_account(), but the account stays anonymous even if no credentials are required, so
+  // the result is never null. A server uses it to answer a refused connection if that is a probe.
   std::shared_ptr<ClientAccount> open_anonymous_account(std::string_view remote,
                                                         ClientAccount::EvictCallback on_evicted);
 
@@ -401,24 +433,17 @@ class ClientBudget : public std::enable_shared_from_this<ClientBudget> {
 
   const ClientBudgetOptions& options() const { return options_; }
 
-  // Lets authenticated connections use `bytes` beyond options().limits.memory. The limits on
-  // streams and watches and the shares of a connection grow in proportion. A lower value than
-  // before evicts the largest consumers if the clients no longer fit. Cheap if the value stays the
-  // same.
-  void set_spare_memory(std::size_t bytes);
+  // Returns the standing memory in bytes from which new watches are refused.
+  std::size_t watch_memory_max() const;
 
-  // Returns the current limits for authenticated connections.
-  ResourceAmounts limits() const;
+  // Returns the most that one response may hold at a time, in bytes.
+  std::size_t response_memory_max() const;
 
-  // Returns the memory usage in bytes from which new clients are refused.
-  std::size_t admission_limit() const;
+  // Returns the guaranteed share of large requests, and that of large responses, in bytes.
+  std::size_t guaranteed_bytes() const;
 
-  // Returns true if so little memory is left that one more large response may cause an eviction.
-  bool is_nearly_full() const;
-
-  // Returns true if waiting will release enough memory for a large response, because clients either
-  // read their unsent output or lose it. The memory of a request is released only by running it.
-  bool has_much_unsent_output();
+  // Returns true if any client may allocate `bytes` now, and nobody would be evicted for it.
+  bool has_free_memory(std::size_t bytes) const;
 
   ClientBudgetStats stats() const;
 
@@ -431,6 +456,7 @@ class ClientBudget : public std::enable_shared_from_this<ClientBudget> {
 
  private:
   friend class ClientAccount;
+  friend struct Turn::Leave;
 
   using Clock = std::chrono::steady_clock;
 
@@ -438,39 +464,59 @@ class ClientBudget : public std::enable_shared_from_this<ClientBudget> {
   // sum of its own and causes no further evictions.
   enum Sum : std::uint8_t { anonymous_sum, authenticated_sum, evicted_sum, sum_count };
 
-  // The highest level of the tree at which another consumer is clearly larger than the requester.
-  enum class Rival : std::uint8_t { none, connection, address, user };
+  // Whether another consumer holds more than twice as much as a client, and whose it is.
+  enum class Rival : std::uint8_t { none, same_user, other_user };
+
+  // Those who wait for one MemoryUse.
+  struct Waiters {
+    WaitingLine line;                 // Requires the mutex.
+    std::atomic<bool> exist = false;  // Mirrors the line.
+    // The latest reservation that only the guarantee allowed, which may exceed the memory limit.
+    std::atomic<std::size_t> overdraft = 0;
+  };
 
   static Sum sum_of(const ClientAccount& account);
+  std::size_t used(Sum sum, std::size_t counter) const;
   std::size_t used(Sum sum, Resource resource) const;
   std::size_t limit(Sum sum, Resource resource) const;
-  // Returns `amount` enlarged by the same factor by which the spare memory enlarges the memory.
-  std::size_t scaled(std::size_t amount) const;
-  bool is_crowded() const;
-  bool is_latecomer(const ClientAccount& account) const;
-  bool admit_watch(const ClientAccount& account);
-  void evict_crowd();
+  std::size_t percent_of_memory(std::size_t percent) const;
+  // Returns true if authenticated connections can add `bytes` within `percent` of their memory.
+  bool fits(std::size_t bytes, std::size_t percent) const;
+  bool has_standing_room(std::size_t percent) const;
+  // Returns true if any client may reserve `bytes`.
+  bool is_plentiful(MemoryUse use, std::size_t bytes) const;
+  std::size_t in_progress(MemoryUse use) const;
 
-  // Decides a try_charge() that exceeds the uncontended amount.
+  // Returns the memory beyond the limit that is released soon, without an eviction.
+  std::size_t tolerated_excess() const;
+
+  Waiters& waiters_for(MemoryUse use) { return waiters_[use == MemoryUse::request ? 0 : 1]; }
+
+  // These take the mutex if there is contention.
   bool admit(ClientAccount& account, Resource resource, std::size_t amount);
-  bool is_among_largest(const ClientAccount& account);
-  bool has_room_for(const ClientAccount& account, std::size_t bytes);
-  void enforce(Sum sum, Resource resource);
+  bool reserve(ClientAccount& account, MemoryUse use, std::size_t bytes, Turn& turn);
+  void enforce_memory_limit();
 
   // The remaining functions require the mutex.
-  void link(ClientAccount& account);
-  void unlink(ClientAccount& account);
-  void move_counter(ClientAccount& account, std::size_t counter, Sum to);
-  void tally(Sum sum, bool force);
-  Rival find_rival(const ClientAccount& account, Resource resource, std::size_t amount);
-  // Makes room for `account`, which has just been counted. Returns false if it has to give way.
-  bool admit_connection(ClientAccount& account);
-  // Like admit_connection(), for the memory that the connection will need.
-  bool admit_to_memory(ClientAccount& account);
-  // Evicts connections of the largest consumers at the level `rival`, as seen from `requester`,
-  // until `needed` has been released. Returns false if no connection could be evicted.
-  bool evict_rivals(
-      Sum sum, const ClientAccount* requester, Rival rival, Resource resource, std::size_t needed);
+  bool admit_to_memory(ClientAccount& account, std::size_t bytes);
+  // Evicts another, larger user's connections, so that `account` can add `bytes` of memory.
+  bool make_room(const ClientAccount& account, std::size_t bytes);
+  bool admit_standing(ClientAccount& account, std::size_t percent);
+  bool admit_to_count(ClientAccount& account, Resource resource, std::size_t amount);
+  // Makes room for `account`, which has just been counted. Returns the scarce resource if it has to
+  // give way.
+  std::optional<Resource> admit_connection(ClientAccount& account);
+  bool replace_connection(ClientAccount& account);
+  bool replace_idle_connection(const ClientAccount& account, Resource scarce);
+  // Returns true if `account` may reserve `bytes` that is_plentiful() does not allow.
+  bool may_overtake(ClientAccount& account, MemoryUse use, std::size_t bytes, const Turn& turn);
+  bool is_small_admin(const ClientAccount& account, Resource resource, std::size_t amount);
+  // `measure` is an index into budget_tree::Amounts, and `amount` is what the account wants to add.
+  Rival find_rival(const ClientAccount& account, std::size_t measure, std::size_t amount);
+
+  // Evicts connections of the largest user, but not `spared`, which may be null, until `needed` has
+  // been released. Returns false if no connection could be evicted.
+  bool evict_largest(Sum sum, const ClientAccount* spared, Resource resource, std::size_t needed);
   // Evicts connections of one address until `needed` has been released; returns the amount
   // released.
   std::size_t evict_from(budget_tree::Address& address,
@@ -481,18 +527,20 @@ class ClientBudget : public std::enable_shared_from_this<ClientBudget> {
   void record_refusal(const ClientAccount& account, Resource scarce);
   void log_shortage(const ClientAccount& account, Resource scarce, std::string_view consequence);
 
+  void link(ClientAccount& account);
+  void unlink(ClientAccount& account);
+  void move_counter(ClientAccount& account, std::size_t counter, Sum to);
+  void tally(Sum sum, bool force);
+
   const ClientBudgetOptions options_;
   Activity activity_{options_.activity};
   // Signed, because a sum can be negative for a moment while an account moves.
   std::array<std::array<std::atomic<std::int64_t>, ClientAccount::counter_count>, sum_count>
       sums_{};
-  std::atomic<std::size_t> spare_memory_ = 0;
-  // Since when has_room_for() has had no room even for small consumers; max() while it has.
-  std::atomic<Clock::time_point> full_since_ = Clock::time_point::max();
 
   mutable std::mutex mutex_;
   std::array<budget_tree::Pool, 2> pools_;  // Indexed by anonymous_sum and authenticated_sum.
-  std::list<ClientAccount*> latecomers_;    // Oldest first. None is closed or evicted.
+  std::array<Waiters, 2> waiters_;          // For requests, and for responses.
   ResourceAmounts evictions_;
   ResourceAmounts refusals_;
   std::array<Clock::time_point, resource_count> next_log_at_{};

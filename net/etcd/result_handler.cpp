@@ -147,13 +147,14 @@ void ResultHandler::send_next_piece() {
 bool ResultHandler::charge_response(bool may_refuse) {
   const std::size_t held = response_encoder_.held_bytes();
   const std::size_t bytes = held + room_for_piece(held);
-  if (!charge_) {
-    charge_ = account().charge(net::Resource::memory, bytes);
-  } else if (may_refuse && bytes > charge_.amount() + net::small_request_bytes_max &&
-             !account().can_allocate(bytes - charge_.amount())) {
+  if (charge_ && may_refuse && bytes > charge_.amount() + net::small_request_bytes_max &&
+      !account().can_allocate(bytes - charge_.amount())) {
     return false;
   }
-  charge_.resize(bytes);
+  // The next page may wait for the memory of responses, so a response that waits holds none of it.
+  charge_.reset();
+  charge_ = held > waiting_bytes_max ? account().charge(net::MemoryUse::response, bytes)
+                                     : account().charge(net::Resource::memory, bytes);
   return true;
 }
 

@@ -96,7 +96,7 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
     service::WatchOutput output;
     SharedResponse response;  // What has been encoded but not sent.
     std::size_t encoded = 0;
-    std::pair<net::Charge, net::Charge> charges{};
+    net::Charge charge{};
     std::size_t response_bytes = 0;
   };
 
@@ -148,7 +148,7 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
       return false;
     }
     if (sending_) {
-      return !watches_->defer_if_throttled() && send_events();
+      return send_events();
     }
     if (!responses_.empty()) {
       const QueuedResponse first = std::move(responses_.front());
@@ -368,8 +368,8 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
   }
 
   void charge_for_sending() {
-    if (!sending_->charges.first) {
-      sending_->charges = watches_->charge_for(sending_->output.events);
+    if (!sending_->charge) {
+      sending_->charge = watches_->charge_for(sending_->output.events);
     }
   }
 

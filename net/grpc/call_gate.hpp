@@ -1,42 +1,49 @@
 #pragma once
 
+#include "net/clients/client_budget.hpp"
 #include "net/grpc/call.hpp"
-#include "net/http2/connection.hpp"
 
 #include <cstddef>
-#include <cstdint>
+#include <memory>
+#include <optional>
 
 namespace graftd::grpc {
 
 // An estimate of the memory of a handler and its authentication state, without what it buffers.
 inline constexpr std::size_t handler_bytes = 1024;
 
-// Keeps the calls of one connection within the budget and within its net::ConnectionShares. A call
-// that is refused waits in the connection's WaitQueues, and tries again when it is resumed.
+// Takes one call through its client's budget. A call is opened, reserves memory if its message is
+// large, and starts once the message is complete. If try_reserve() or try_start() returns false,
+// the call waits and tries again after net::ClientAccount::retry_interval.
 class CallGate {
  public:
-  // Reserves room for a message of `bytes` on the stream `id`. Returns false if it has to wait.
-  bool try_reserve(http2::Connection& connection, std::int32_t id, std::size_t bytes);
+  // `account` must outlive this object.
+  explicit CallGate(net::ClientAccount& account) : account_(account) {}
 
-  void release_reservation(std::size_t bytes) { reserved_bytes_ -= bytes; }
+  // Counts the call's stream. Returns the scarce resource if the call must be refused.
+  std::optional<net::Resource> open();
 
-  // Starts the unary call on the stream `id` and adds its request to `charges`. Returns the most
-  // memory that the call may need, in bytes, or 0 if it has to wait.
-  std::size_t try_start(http2::Connection& connection,
-                        std::int32_t id,
-                        std::size_t message_bytes,
-                        CallCharges& charges);
+  // Returns what the call holds, for the work that can outlive it. Null until open() has succeeded.
+  const std::shared_ptr<CallCharges>& charges() const { return charges_; }
 
-  // Ends the call for which try_start() returned `call_bytes`.
-  void end_call(std::size_t call_bytes) { call_bytes_ -= call_bytes; }
+  // Reserves the memory for a message of up to `message_bytes` and for its copies, unless the call
+  // has a reservation already.
+  bool try_reserve(std::size_t message_bytes);
+
+  bool has_reservation() const { return static_cast<bool>(reservation_); }
+
+  // Releases a reservation that no start has used, or stops waiting for one.
+  void release();
+
+  // Starts a unary call, whose charges() then have its request. Requires: has_reservation(), unless
+  // the message has at most net::small_request_bytes_max.
+  bool try_start(std::size_t message_bytes);
 
  private:
-  bool try_charge(net::ClientAccount& account,
-                  std::size_t message_bytes,
-                  CallCharges& charges) const;
-
-  std::size_t reserved_bytes_ = 0;
-  std::size_t call_bytes_ = 0;  // Of all active calls.
+  net::ClientAccount& account_;
+  std::shared_ptr<CallCharges> charges_;
+  net::Turn turn_;
+  net::Charge reservation_;
 };
 
 }  // namespace graftd::grpc

@@ -1,7 +1,9 @@
 #include "net/grpc/call_stream.hpp"
 
+#include "net/clients/request_cost.hpp"
 #include "net/grpc/gzip.hpp"
 #include "net/grpc/message_framing.hpp"
+#include "net/http2/connection.hpp"
 
 #include <fmt/core.h>
 
@@ -66,16 +68,6 @@ CallStream* find_call(http2::Connection& connection, std::int32_t id) {
   return static_cast<CallStream*>(connection.streams().find(id));
 }
 
-// Returns true if another call of a throttled connection may wait instead of being refused. Each
-// one can buffer a window of input.
-bool has_room_to_wait(http2::Connection& connection) {
-  constexpr std::size_t streams_max = 8;
-  const net::ClientBudget& budget = connection.client().account()->budget();
-  const std::size_t limit = budget.limits().memory;
-  return !connection.client().is_anonymous() && connection.streams().size() <= streams_max &&
-         budget.stats().used.memory < limit - limit / 16;
-}
-
 }  // namespace
 
 // ---- opening and closing ----
@@ -83,11 +75,10 @@ bool has_room_to_wait(http2::Connection& connection) {
 CallStream::CallStream(http2::Connection& connection,
                        std::int32_t id,
                        Encoding encoding,
-                       const Limits& limits,
-                       CallGate& gate)
+                       const Limits& limits)
     : Stream(connection, id),
       limits_(limits),
-      gate_(gate),
+      gate_(*connection.client().account()),
       encoding_(encoding),
       meter_(std::make_shared<net::RequestMeter>(connection.client().account())),
       opened_at_(connection.now()),
@@ -112,14 +103,8 @@ std::optional<Status> CallStream::accept(CallMetadata metadata, const CallFactor
                               "a certificate or token; log in first",
                               limits_.connection.anonymous_streams_max)};
   }
-  if (client.is_throttled() && !has_room_to_wait(connection()) &&
-      !account.try_charge(net::Resource::memory, http2::initial_window_bytes)) {
-    return refusal(account, net::Resource::memory);
-  }
-  charges_ = std::make_shared<CallCharges>();
-  charges_->stream = account.try_charge(net::Resource::streams);
-  if (!charges_->stream) {
-    return refusal(account, net::Resource::streams);
+  if (const std::optional<net::Resource> scarce = gate_.open()) {
+    return refusal(account, *scarce);
   }
   if (metadata.timeout) {
     // The largest grpc-timeout would overflow the clock.
@@ -129,7 +114,7 @@ std::optional<Status> CallStream::accept(CallMetadata metadata, const CallFactor
   metadata.remote = client.remote();
   metadata.peer_identity = client.peer_identity();
   metadata.account = client.account();
-  metadata.charges = charges_;
+  metadata.charges = gate_.charges();
   metadata.meter = meter_;
   auto result = factory(metadata);
   if (auto* rejection = std::get_if<Status>(&result)) {
@@ -161,8 +146,7 @@ void CallStream::on_close() {
       deadline_ - connection().now() < (connection().now() - opened_at_) / 4) {
     meter_->on_error(to_client_error({StatusCode::deadline_exceeded, "context deadline exceeded"}));
   }
-  gate_.end_call(call_bytes_);
-  gate_.release_reservation(std::exchange(reserved_bytes_, 0));
+  gate_.release();
   Stream::on_close();
 }
 
@@ -187,12 +171,14 @@ void CallStream::check_deadlines() {
   if (usage().authenticating > 0) {
     opened_at_ = now;
   }
-  if (client.is_anonymous() && now - opened_at_ > limits_.connection.anonymous_timeout) {
+  // A call that has started, such as a login, waits for the server.
+  if (client.is_anonymous() && !has_started_ &&
+      now - opened_at_ > limits_.connection.anonymous_timeout) {
     return time_out("graftd: a call without a certificate or token took too long; try again");
   }
-  const bool awaits_client =
-      needs_input() && !client.is_throttled() && (!input().empty() || !handler_.is_streaming) &&
-      handler_.call->accepts_messages() && !connection().waiting().contains(id());
+  const bool awaits_client = needs_input() && (!input().empty() || !handler_.is_streaming) &&
+                             handler_.call->accepts_messages() &&
+                             !connection().waiting().contains(id());
   if (!awaits_client) {
     input_progress_at_ = now;
   } else if (now - input_progress_at_ > connection().stall_timeout()) {
@@ -210,12 +196,42 @@ void CallStream::on_data(std::string_view bytes) {
   }
   if (buffered > 0) {
     input().append(bytes);
-    return advance();
+    advance();
+  } else {
+    // A message that arrives in one piece is not copied.
+    input().append(bytes.substr(deliver_messages(bytes)));
+    request_input();
   }
-  // A message that arrives in one piece is not copied.
-  input().append(bytes.substr(deliver_messages(bytes)));
-  request_input();
+  hold_input();
   update_usage();
+}
+
+// A client sends a window of input without asking, so the call can wait only if all of that fits. A
+// stream that is in use is not refused, because its watches would be lost.
+void CallStream::hold_input() {
+  if (input().size() <= std::max(buffer_bytes_, prefix_bytes) || has_message_ || status_ ||
+      gate_.has_reservation()) {
+    return;
+  }
+  const auto prefix = parse_prefix(input().view(), message_bytes_max());
+  const std::size_t* size = std::get_if<std::size_t>(&prefix);
+  std::size_t bytes = http2::initial_window_bytes;
+  if (size != nullptr && input().size() <= prefix_bytes + *size) {
+    bytes = std::min(bytes, prefix_bytes + *size);
+  }
+  net::ClientAccount& account = *connection().client().account();
+  if (!account.can_allocate(bytes)) {
+    input().consume(input().size());
+    return finish(refusal(account, net::Resource::memory));
+  }
+  resize_buffer(bytes);
+}
+
+void CallStream::resize_buffer(std::size_t bytes) {
+  buffer_bytes_ = bytes;
+  input().reserve(bytes);
+  update_usage();
+  connection().update_account();
 }
 
 void CallStream::resume() {
@@ -231,7 +247,8 @@ void CallStream::advance() {
   if (const std::size_t used = deliver_messages(input().view()); used > 0) {
     input().consume(used);
     input_progress_at_ = connection().now();
-    gate_.release_reservation(std::exchange(reserved_bytes_, 0));
+    buffer_bytes_ = 0;
+    gate_.release();
   }
   request_input();
   update_usage();
@@ -318,6 +335,7 @@ void CallStream::pass_message(std::string_view message) {
     recorder_->counters().received_bytes.add(message.size());
   }
   meter_->on_received(message.size());
+  has_message_ = true;
   handler_.call->on_message(message);
 }
 
@@ -325,7 +343,7 @@ void CallStream::pass_message(std::string_view message) {
 // buffered bytes plus the stream's window never exceed the initial window or the reserved size.
 void CallStream::request_input() {
   if (!needs_input() || !handler_.call->accepts_messages()) {
-    return connection().waiting().remove(id());
+    return stop_waiting();
   }
   const auto prefix = parse_prefix(input().view(), message_bytes_max());
   const std::size_t* size = std::get_if<std::size_t>(&prefix);
@@ -343,8 +361,14 @@ void CallStream::request_input() {
                    buffered == 0 ? "the request has no message"
                                  : "the request ends in the middle of a message"});
   }
-  if (needed > http2::initial_window_bytes && !try_reserve(needed)) {
-    return;
+  if (needed > http2::initial_window_bytes && needed > buffer_bytes_) {
+    // The size of a compressed message is known only at its end.
+    const bool is_compressed = input().view().front() != 0;
+    if (!try_reserve(is_compressed ? message_bytes_max() : *size)) {
+      return;
+    }
+    input_progress_at_ = connection().now();
+    resize_buffer(needed);
   }
   const std::size_t target = std::max(needed, http2::initial_window_bytes) - buffered;
   const std::size_t window = receive_window();
@@ -353,18 +377,23 @@ void CallStream::request_input() {
   }
 }
 
-bool CallStream::try_reserve(std::size_t bytes) {
-  if (reserved_bytes_ > 0) {
+// Only the first call of a connection asks the budget, so the connections take turns.
+bool CallStream::try_reserve(std::size_t message_bytes) {
+  http2::WaitQueues& waiting = connection().waiting();
+  if (gate_.has_reservation()) {
     return true;
   }
-  if (!gate_.try_reserve(connection(), id(), bytes)) {
+  if (!waiting.is_next(http2::Wait::memory, id())) {
+    gate_.release();  // An earlier call has become ready after this one had begun to wait.
+    waiting.add(http2::Wait::memory, id());
     return false;
   }
-  input().reserve(bytes);
-  input_progress_at_ = connection().now();
-  reserved_bytes_ = bytes;
-  update_usage();
-  connection().update_account();
+  if (!gate_.try_reserve(message_bytes)) {
+    waiting.add(http2::Wait::memory, id());
+    connection().schedule_retry();
+    return false;
+  }
+  waiting.remove(http2::Wait::memory, id());
   return true;
 }
 
@@ -373,8 +402,31 @@ bool CallStream::try_start(std::size_t message_bytes) {
     finish({StatusCode::deadline_exceeded, "context deadline exceeded"});
     return false;
   }
-  call_bytes_ = gate_.try_start(connection(), id(), message_bytes, *charges_);
-  return call_bytes_ > 0;
+  const bool is_large = message_bytes > net::small_request_bytes_max;
+  if (is_large && !try_reserve(message_bytes)) {
+    return false;
+  }
+  const http2::Wait queue = is_large ? http2::Wait::large_message : http2::Wait::small_message;
+  http2::WaitQueues& waiting = connection().waiting();
+  if (!waiting.is_next(queue, id()) || connection().has_too_much_unsent_output()) {
+    waiting.add(queue, id());
+    return false;
+  }
+  if (!gate_.try_start(message_bytes)) {
+    waiting.add(queue, id());
+    connection().schedule_retry();
+    return false;
+  }
+  waiting.remove(queue, id());
+  has_started_ = true;
+  return true;
+}
+
+void CallStream::stop_waiting() {
+  connection().waiting().remove(id());
+  if (!gate_.has_reservation() || status_) {
+    gate_.release();
+  }
 }
 
 // ---- responses ----
@@ -394,9 +446,10 @@ void CallStream::pull_output() {
 void CallStream::on_output(Output&& result) {
   is_pull_pending_ = false;
   // The request has been answered, however long the client takes to read the response.
-  charges_->request.reset();
-  charges_->request_bytes.reset();
-  charges_->request_memory.reset();
+  CallCharges& charges = *gate_.charges();
+  charges.request.reset();
+  charges.request_bytes.reset();
+  charges.request_memory.reset();
   if (auto* status = std::get_if<Status>(&result)) {
     return finish(std::move(*status));
   }
@@ -438,7 +491,7 @@ void CallStream::finish(Status status) {
     restart_output_timeout();
   }
   set_authenticating(false);
-  connection().waiting().remove(id());
+  stop_waiting();
   update_usage();
   resume_output();
   submit_response();

@@ -19,19 +19,18 @@ namespace graftd::grpc {
 // out once its client is authenticated.
 class CallStream final : public http2::Stream {
  public:
-  // `limits` and `gate` must outlive this object.
+  // `limits` must outlive this object.
   CallStream(http2::Connection& connection,
              std::int32_t id,
              Encoding encoding,
-             const Limits& limits,
-             CallGate& gate);
+             const Limits& limits);
 
   // Creates the handler, or fails the call. Returns true if there is a handler.
   bool open(CallMetadata metadata, const CallFactory& factory);
   // Ends the call with `status`, which is sent after the queued output. Only the first one counts.
   void finish(Status status);
 
-  bool needs_input() const override { return !status_ && call_bytes_ == 0 && !is_half_closed_; }
+  bool needs_input() const override { return !status_ && !has_started_ && !is_half_closed_; }
 
   void on_data(std::string_view bytes) override;
   void resume() override;
@@ -57,28 +56,31 @@ class CallStream final : public http2::Stream {
   bool deliver_compressed(std::string_view message);
   void pass_message(std::string_view message);
   void request_input();
-  bool try_reserve(std::size_t bytes);
+  void hold_input();
+  bool try_reserve(std::size_t message_bytes);
+  void resize_buffer(std::size_t bytes);
   bool try_start(std::size_t message_bytes);
+  void stop_waiting();
 
   void pull_output();
   void on_output(Output&& result);
   void submit_response();
 
   const Limits& limits_;
-  CallGate& gate_;
+  CallGate gate_;
   const Encoding encoding_;
+  bool has_message_ = false;      // The call has received a message.
+  bool has_started_ = false;      // A unary call has passed its gate.
   bool is_half_closed_ = false;   // The call has seen the end of its input.
   bool is_pull_pending_ = false;  // Call::pull() has not delivered its output yet.
   bool may_inflate_ = false;      // See deliver_compressed().
 
   AcceptedCall handler_;  // Has no call if the RPC was rejected, in which case status_ is set.
   std::optional<CallRecorder> recorder_;
-  std::shared_ptr<CallCharges> charges_;
   const std::shared_ptr<net::RequestMeter> meter_;
   std::optional<Status> status_;
   std::size_t metadata_bytes_ = 0;  // The metadata that the handler may keep.
-  std::size_t reserved_bytes_ = 0;  // The size of the large message that input() has room for.
-  std::size_t call_bytes_ = 0;      // From CallGate::try_start(); 0 until a unary call starts.
+  std::size_t buffer_bytes_ = 0;    // The room in input() that the budget has allowed.
 
   http2::TimePoint
       opened_at_;  // Advances during the authentication, which the client cannot hasten.

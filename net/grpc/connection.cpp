@@ -19,7 +19,7 @@ class GrpcProtocol final : public http2::Protocol {
       : limits_(std::move(limits)),
         factory_(std::move(factory)),
         account_(account),
-        memory_(account.charge(net::Resource::memory, sizeof(*this))) {}
+        memory_(account.charge(net::MemoryUse::standing, sizeof(*this))) {}
 
   void clear_header() override { std::ignore = std::exchange(header_, {}); }
 
@@ -36,7 +36,7 @@ class GrpcProtocol final : public http2::Protocol {
   void open_stream(http2::Connection& connection, std::int32_t id, bool is_truncated) override {
     HeaderParser header = std::move(header_);
     CallStream& stream = connection.streams().add(
-        std::make_unique<CallStream>(connection, id, header.encoding(), limits_, gate_));
+        std::make_unique<CallStream>(connection, id, header.encoding(), limits_));
     if (is_truncated) {
       stream.finish({StatusCode::resource_exhausted,
                      fmt::format("graftd: the request metadata is larger than {} bytes",
@@ -59,7 +59,6 @@ class GrpcProtocol final : public http2::Protocol {
   net::ClientAccount& account_;  // Kept alive by memory_.
   const net::Charge memory_;
   HeaderParser header_;
-  CallGate gate_;
   bool has_been_used_ = false;
 };
 

@@ -16,19 +16,20 @@
 //
 // Output is pulled, not pushed: the connection asks a call for its next message only after the
 // previous one has been passed to nghttp2. A slow client therefore slows down its calls instead of
-// filling a queue. Unary calls wait while the active ones may need too much of the budget or too
-// much output is unsent (see net::ConnectionShares). Large and small requests wait in separate
+// filling a queue. Unary calls wait while the budget has no room for them or too much output is
+// unsent. Large and small requests wait in separate
 // queues, each in arrival order. A connection and its calls run on one thread.
 //
 // Input is pulled too. A stream receives flow control credit only while its call accepts messages,
 // which it does once the client is authenticated. A message that is larger than the initial window
-// is first reserved in the client's budget, and then receives all its credit at once.
+// is first reserved in the client's budget, and then receives all its credit at once. A call whose
+// first window does not fit into the budget is refused.
 //
 // Main files:
 //   call.hpp              Call, Status and CallMetadata: the interface for services
 //   connection.hpp        serve() and Limits
 //   call_stream.hpp       the HTTP/2 stream of one call (internal)
-//   call_gate.hpp         when a call may start or receive a large message (internal)
+//   call_gate.hpp         what a call takes from the budget (internal)
 //   headers.hpp           request metadata and the encoding of status messages
 //   message_framing.hpp   length-prefixed messages
 //   gzip.hpp              compressed request messages

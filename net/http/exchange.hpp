@@ -96,7 +96,7 @@ void call_handler(const Server::State& server,
                   Request&& request,
                   const std::shared_ptr<Exchange>& exchange);
 
-// Returns true if `request` is exempt from throttling and from 429 (ServerOptions::is_priority).
+// Returns true if `request` is exempt from 429 (ServerOptions::is_priority).
 bool has_priority(const Request& request, const ServerOptions& options);
 // Lowers the body limit of an admitted request if its client is still anonymous. Returns false if
 // the announced body exceeds that limit.

@@ -48,15 +48,15 @@ void Http2Request::admit(std::shared_ptr<Exchange> exchange, std::shared_ptr<voi
   if (!limit_anonymous_body(header_, server_->options)) {
     return send(body_too_large(header_, server_->options));
   }
+  if (!is_priority_ && !account_->can_allocate(0)) {
+    return send(refuse(*server_, *account_, net::Resource::memory));
+  }
   request_deadline_ = SteadyClock::now() + server_->options.request_timeout;
   enter(Phase::admitted);
   transport_.resume_request();
 }
 
 void Http2Request::start_body() {
-  if (!is_priority_ && account_->is_throttled()) {
-    return;
-  }
   enter(Phase::body);
   if (header_.expects_continue) {
     transport_.send_continue();
@@ -187,10 +187,8 @@ void Http2Request::on_sent() {
 }
 
 void Http2Request::request_next_chunk() {
-  if (!account_->is_throttled()) {
-    enter(Phase::awaiting_chunk);
-    next_chunk_(make_chunk_writer(weak_from_this(), ++request_id_));
-  }
+  enter(Phase::awaiting_chunk);
+  next_chunk_(make_chunk_writer(weak_from_this(), ++request_id_));
 }
 
 void Http2Request::write_chunk(std::uint64_t request_id, Chunk chunk) {
@@ -204,7 +202,7 @@ void Http2Request::write_chunk(std::uint64_t request_id, Chunk chunk) {
 void Http2Request::enter(Phase next) {
   const ServerOptions& options = server_->options;
   phase_ = next;
-  if (next == Phase::admitted || next == Phase::complete) {
+  if (next == Phase::complete) {
     deadline_ = request_deadline_;
   } else if (next == Phase::body) {
     deadline_ = std::min(request_deadline_, SteadyClock::now() + options.body_idle_timeout);
@@ -219,9 +217,7 @@ void Http2Request::check_deadline(SteadyClock::time_point now) {
   if (now < deadline_) {
     return;
   }
-  if (phase_ == Phase::admitted) {
-    send(refuse(*server_, *account_, net::Resource::memory));
-  } else if (phase_ == Phase::body) {
+  if (phase_ == Phase::body) {
     send(request_timed_out());
   } else if (phase_ == Phase::complete) {
     send(

@@ -72,7 +72,7 @@ class Http2Request final : public ExchangeOwner, public std::enable_shared_from_
              bool has_body,
              const std::string& remote,
              std::shared_ptr<const net::PeerIdentity> peer_identity);
-  // Begins to accept the body, unless the client is throttled.
+  // Begins to accept the body.
   void start_body();
   // Receives the next bytes of the body, which may be none.
   void on_body(std::string_view bytes, bool is_last);
@@ -81,7 +81,7 @@ class Http2Request final : public ExchangeOwner, public std::enable_shared_from_
   void dispatch(std::shared_ptr<void> token);
   // Records that the part from Http2Transport::send_body() has been sent. Calls no handler.
   void on_sent();
-  // Asks the handler for the next chunk, unless the client is throttled.
+  // Asks the handler for the next chunk.
   void request_next_chunk();
 
   // Rejects the request or abandons the response if the current timeout has expired at `now`.

@@ -89,7 +89,7 @@ void ResponseWriter::consume(std::size_t size) {
 // Includes the kernel's send buffer, which is full while a write is blocked.
 void ResponseWriter::charge(net::ClientAccount& account) {
   if (!memory_) {
-    memory_ = account.charge(net::Resource::memory, 0);
+    memory_ = account.charge(net::MemoryUse::response, 0);
     if (!parts_.shared.empty()) {
       shared_ = account.charge_shared(parts_.shared_size());
     }

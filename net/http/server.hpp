@@ -115,7 +115,7 @@ struct ServerOptions {
   // What to do about a body that is too large, except on a priority path, for error messages.
   std::string body_size_advice{};
 
-  // Optional. Returns true for paths that are neither throttled nor rejected with 429, so that
+  // Optional. Returns true for paths that are never rejected with 429, so that
   // health checks and administration keep working under overload. Their bodies must be small.
   std::function<bool(const std::string& path)> is_priority;
   // Optional. Receives a log message, at most once a minute, when clients are rejected for lack of

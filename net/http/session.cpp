@@ -54,7 +54,7 @@ void Session::start(const net::ListenAddress& listener) {
   }
   slot_ = std::make_unique<ConnectionSlot>(state_, account_);
   account_->set_idle(true);
-  buffer_memory_ = account_->charge(net::Resource::memory, sizeof(Session));
+  buffer_memory_ = account_->charge(net::MemoryUse::standing, sizeof(Session));
   enable_receive_timestamps(socket_.next_layer());
   account_->set_socket(socket_.next_layer().native_handle());
   set_timeout(state_->options.header_timeout);
@@ -156,7 +156,7 @@ void Session::serve() {
     }
     reject(std::move(*rejection));
   } else if (std::holds_alternative<RequestReader::Http2Preface>(result)) {
-    if (is_over_limit_) {
+    if (is_over_limit_ || !account_->admit_again()) {
       reject_connection();
     } else {
       upgrade_to_http2();
@@ -184,9 +184,6 @@ void Session::on_header(RequestHeader&& header, std::size_t header_bytes) {
     if (!is_priority()) {
       return reject_connection();
     }
-    // Only a server that requires no credentials refuses a new connection, and there every client
-    // may act as an administrator.
-    account_->identify("", net::Trust::admin);
     close_after_response_ = true;
   }
   auto exchange = std::make_shared<Exchange>(weak_from_this(), ++request_id_);
@@ -217,14 +214,7 @@ void Session::admit(std::shared_ptr<Exchange> exchange, std::shared_ptr<void> au
   start_body();
 }
 
-// Only the start of a request is throttled. If bodies were paused halfway, the uploads of one
-// client could fill the memory and then wait for each other.
 void Session::start_body() {
-  if (account_->is_throttled() && !is_priority()) {
-    set_phase(Phase::throttled);
-    deadline_ = request_deadline_;
-    return retry_later(&Session::start_body);
-  }
   if (state_->websocket_handlers.contains(header_.request.path)) {
     return upgrade();
   }
@@ -258,17 +248,6 @@ void Session::on_body(RequestReader::BodyStatus status) {
 }
 
 bool Session::is_priority() const { return has_priority(header_.request, state_->options); }
-
-void Session::retry_later(void (Session::*resume)()) {
-  const auto timer =
-      std::make_shared<Timer>(state_->loop.get_executor(), net::ClientAccount::throttle_interval);
-  timer->async_wait([timer, resume, weak = weak_from_this(), phase = phase_, id = request_id_](
-                        boost::system::error_code /*error*/) {
-    if (const auto self = weak.lock(); self && self->phase_ == phase && self->request_id_ == id) {
-      ((*self).*resume)();
-    }
-  });
-}
 
 Response Session::busy_response(net::Resource scarce) { return refuse(*state_, *account_, scarce); }
 
@@ -573,7 +552,6 @@ void Session::write() {
 
 void Session::write_async() {
   writer_.charge(*account_);
-  account_->set_unsent_bytes(boost::asio::buffer_size(writer_.unwritten()));
   write_progress_at_ = SteadyClock::now();
   socket_.async_write_some(
       writer_.unwritten(),
@@ -599,7 +577,6 @@ void Session::on_write(boost::system::error_code ec, std::size_t size) {
 
 void Session::on_written() {
   writer_.release();
-  account_->set_unsent_bytes(0);
   const SteadyClock::time_point now = SteadyClock::now();
   if (!is_streaming_) {
     const auto elapsed = now - request_start_.value_or(now);
@@ -654,9 +631,6 @@ void Session::request_next_chunk() {
   deadline_ = SteadyClock::time_point::max();
   ++request_id_;
   watch_for_disconnect();
-  if (account_->is_throttled()) {
-    return retry_later(&Session::request_next_chunk);
-  }
   // The writer is made only when it is used, because dropping one closes the connection.
   if (!chunks_.try_pull([this] { return make_chunk_writer(weak_from_this(), request_id_); })) {
     // A handler that always has a chunk ready must not occupy the loop or overflow the stack.
@@ -705,14 +679,11 @@ void Session::check_deadline(SteadyClock::time_point now) {
   }
   const bool is_stalled = phase_ == Phase::writing &&
                           now - write_progress_at_ > net::ClientAccount::contended_stall_timeout;
-  if (is_stalled && !writer_.unwritten().empty() && account_->holds_too_much_memory()) {
+  if (is_stalled && !writer_.unwritten().empty() && account_->holds_up_others()) {
     return close();
   }
   if (now < deadline_) {
     return;
-  }
-  if (phase_ == Phase::throttled) {
-    return reject_request(busy_response(net::Resource::memory));
   }
   const bool request_started =
       phase_ == Phase::body || (phase_ == Phase::header && !reader_.buffered().empty());

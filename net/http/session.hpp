@@ -47,7 +47,6 @@ class Session final : public ExchangeOwner, public std::enable_shared_from_this<
     idle,            // Between requests.
     header,          // Reading a request header.
     authenticating,  // Waiting for the Authenticator.
-    throttled,       // Waiting for memory before reading the body.
     body,            // Reading a request body.
     handling,        // Waiting for the handler's response.
     writing,         // Writing a response or a chunk.
@@ -66,8 +65,6 @@ class Session final : public ExchangeOwner, public std::enable_shared_from_this<
   bool is_anonymous() const { return account_->trust() == net::Trust::anonymous; }
 
   bool is_priority() const;
-  // Calls `resume` after ClientAccount::throttle_interval, unless the phase has changed by then.
-  void retry_later(void (Session::*resume)());
   Response busy_response(net::Resource scarce);
   void reject_request(Response response);
   void drop_request();

@@ -29,7 +29,7 @@ class Channel {
   TimePoint write_started_at() const { return write_started_at_; }
 
   // Returns the memory that the pending write holds, in bytes.
-  std::size_t allocated_bytes() const { return unwritten_.capacity(); }
+  std::size_t allocated_bytes() const { return is_writing_ ? unwritten_.capacity() : 0; }
 
   // Reads a little input, and then calls `handler(error, size)`, which passes `size` to input().
   template <class Handler>

@@ -13,6 +13,14 @@ namespace graftd::http2 {
 // The client of one connection, and what the connection has charged to its account.
 class Client {
  public:
+  // What a connection holds, in bytes.
+  struct Memory {
+    std::size_t standing = 0;
+    std::size_t output = 0;
+    std::size_t other = 0;
+    std::size_t shared = 0;  // The net::SharedOutput that it references.
+  };
+
   // The arguments are those of http::ConnectionHandoff.
   Client(std::string remote,
          std::shared_ptr<const net::PeerIdentity> peer_identity,
@@ -20,7 +28,9 @@ class Client {
       : remote_(std::move(remote)),
         peer_identity_(std::move(peer_identity)),
         account_(std::move(account)),
-        memory_(account_->charge(net::Resource::memory, 0)),
+        standing_(account_->charge(net::MemoryUse::standing, 0)),
+        output_(account_->charge(net::MemoryUse::response, 0)),
+        other_(account_->charge(net::Resource::memory, 0)),
         shared_(account_->charge_shared(0)) {
     account_->set_idle(is_idle_);
   }
@@ -33,34 +43,33 @@ class Client {
 
   bool is_anonymous() const { return account_->trust() == net::Trust::anonymous; }
 
-  // Returns whether the account was throttled at the latest update_state().
-  bool is_throttled() const { return is_throttled_; }
+  // Returns the charged memory that is not standing or shared, in bytes.
+  std::size_t transient_bytes() const { return output_.amount() + other_.amount(); }
 
-  std::size_t charged_bytes() const { return memory_.amount(); }
-
-  // Sets the connection's own memory and the net::SharedOutput that it references, in bytes.
-  void charge(std::size_t memory, std::size_t shared) {
-    memory_.resize(memory);
-    shared_.resize(shared);
+  void charge(const Memory& memory) {
+    other_.resize(memory.other);
+    output_.resize(memory.output);
+    standing_.resize(memory.standing);
+    shared_.resize(memory.shared);
   }
 
-  // Tells the account whether the connection has no streams, and asks whether it is throttled.
-  void update_state(bool is_idle) {
+  // Tells the account whether the connection has no streams.
+  void set_idle(bool is_idle) {
     if (is_idle_ != is_idle) {
       is_idle_ = is_idle;
       account_->set_idle(is_idle);
     }
-    is_throttled_ = account_->is_throttled();
   }
 
  private:
   const std::string remote_;
   const std::shared_ptr<const net::PeerIdentity> peer_identity_;
   const std::shared_ptr<net::ClientAccount> account_;
-  net::Charge memory_;
+  net::Charge standing_;
+  net::Charge output_;
+  net::Charge other_;
   net::Charge shared_;
   bool is_idle_ = false;
-  bool is_throttled_ = false;
 };
 
 }  // namespace graftd::http2

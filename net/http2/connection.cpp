@@ -51,7 +51,7 @@ Connection::Connection(http::ConnectionHandoff handoff,
       unread_(std::move(handoff.received)) {}
 
 void Connection::start() {
-  client_.charge(sizeof(Connection), 0);
+  update_account();
   client_.account()->on_evicted(
       [weak = weak_from_this(), executor = channel_.socket().get_executor()](net::Resource) {
         boost::asio::post(executor, [weak] {
@@ -179,20 +179,13 @@ bool Connection::can_process_input() const {
                                       flood_guard_.allows_anonymous_input()));
 }
 
-// A throttled connection is read slowly instead of not at all, because it can release its memory
-// only after it has received window updates, cancellations or the rest of its messages.
 void Connection::resume_input() {
   if (channel_.is_reading() || channel_.is_writing() || !can_process_input()) {
     return;
   }
-  if (client_.is_throttled()) {
-    if (!may_read_once_) {
-      return schedule_retry();
-    }
-    may_read_once_ = false;
-  }
   if (!unread_.empty()) {
     std::string(process_input(unread_)).swap(unread_);
+    update_account();
     return schedule_flush();
   }
   channel_.async_read([self = shared_from_this()](boost::system::error_code ec, std::size_t size) {
@@ -204,7 +197,9 @@ void Connection::resume_input() {
           self->process_input(self->channel_.input(size, !self->client_.is_anonymous()));
     };
     if (!self->server_->cpu.try_run(*self->client_.account(), process)) {
-      self->unread_ = self->channel_.input(size, !self->client_.is_anonymous());
+      // Many connections can wait for their turn, so they read ahead only into free memory.
+      const bool has_room = self->client_.account()->budget().has_free_memory(initial_window_bytes);
+      self->unread_ = self->channel_.input(size, has_room && !self->client_.is_anonymous());
       self->update_account();
     }
     self->schedule_flush();
@@ -245,7 +240,7 @@ void Connection::feed(std::string_view bytes) {
 // window of an authenticated client therefore reopens as soon as the input has been charged;
 // otherwise streams that wait would use it up and block those that run.
 void Connection::grant_credit() {
-  std::size_t target = client_.is_throttled() ? initial_window_bytes : connection_window_bytes;
+  std::size_t target = connection_window_bytes;
   if (client_.is_anonymous()) {
     target = initial_window_bytes - std::min(initial_window_bytes, streams_.usage().input);
   }
@@ -390,10 +385,9 @@ void Connection::schedule_retry() {
     return;
   }
   is_retry_scheduled_ = true;
-  retry_timer_.expires_after(net::ClientAccount::throttle_interval);
+  retry_timer_.expires_after(net::ClientAccount::retry_interval);
   retry_timer_.async_wait([self = shared_from_this()](boost::system::error_code) {
     self->is_retry_scheduled_ = false;
-    self->may_read_once_ = true;
     self->schedule_flush();
   });
 }
@@ -474,7 +468,8 @@ void Connection::write_later(std::string_view bytes) {
 
 void Connection::on_output_queued(std::size_t bytes) {
   // Many responses can arrive before the next flush.
-  if (streams_.usage().memory > client_.charged_bytes() + initial_window_bytes) {
+  const StreamUsage& usage = streams_.usage();
+  if (usage.memory - usage.standing > client_.transient_bytes() + initial_window_bytes) {
     update_account();
   }
   ping_acks_.record_sent(bytes);
@@ -493,16 +488,18 @@ void Connection::acknowledge_ping(PingAcks::Payload payload) {
 // ---- the budget ----
 
 bool Connection::has_too_much_unsent_output() const {
-  return streams_.usage().unary_output >= client_.account()->shares().unsent_bytes;
+  return streams_.usage().unary_output >= limits_.unsent_bytes_max;
 }
 
 void Connection::update_account() {
-  client_.charge(sizeof(Connection) + session_.allocated_bytes() + streams_.usage().memory +
-                     header_.allocated_bytes() + unread_.capacity() + channel_.allocated_bytes(),
-                 streams_.usage().shared);
-  client_.account()->set_unsent_bytes(streams_.usage().output + streams_.usage().shared);
+  const StreamUsage& usage = streams_.usage();
+  client_.charge({.standing = sizeof(Connection) + session_.allocated_bytes() + usage.standing,
+                  .output = usage.output + channel_.allocated_bytes(),
+                  .other = usage.memory - usage.standing - usage.output +
+                           header_.allocated_bytes() + unread_.capacity(),
+                  .shared = usage.shared});
   if (!is_closed_) {
-    client_.update_state(streams_.empty());
+    client_.set_idle(streams_.empty());
   }
 }
 
@@ -531,7 +528,7 @@ Duration Connection::stall_timeout() const {
   if (client_.is_anonymous()) {
     return limits_.anonymous_timeout;
   }
-  if (client_.account()->holds_too_much_memory()) {
+  if (client_.account()->holds_up_others()) {
     return std::min<Duration>(limits_.stall_timeout, net::ClientAccount::contended_stall_timeout);
   }
   return limits_.stall_timeout;

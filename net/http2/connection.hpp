@@ -153,8 +153,7 @@ class Connection final : public http::UpgradedConnection,
   http::Timer retry_timer_{channel_.socket().get_executor()};
   http::Timer timeout_timer_{channel_.socket().get_executor()};
   std::unique_ptr<http::Timer> withholding_;  // Set while the settings are withheld.
-  bool may_read_once_ = false;     // A throttled connection is read once per throttle interval.
-  bool is_input_overdue_ = false;  // A blocked write has completed.
+  bool is_input_overdue_ = false;             // A blocked write has completed.
   bool is_retry_scheduled_ = false;
   bool is_flush_scheduled_ = false;
   bool has_carried_requests_ = false;

@@ -27,6 +27,8 @@ struct Limits {
   // Maximum size of a request's headers, as in SETTINGS_MAX_HEADER_LIST_SIZE. Larger ones fail the
   // request.
   std::size_t header_bytes_max = 16 << 10;
+  // While unary responses of this size wait for the client to read, no new request starts.
+  std::size_t unsent_bytes_max = 8 << 20;
 
   // The time between two checks of the deadlines of streams and of the following timeouts.
   Duration check_interval = std::chrono::seconds(2);

@@ -81,8 +81,7 @@ void RequestStream::advance() {
     request.dispatch(request.is_priority() ? priority_token_ : nullptr);
   }
   const RequestPhase phase = request.phase();
-  if (phase == RequestPhase::admitted || phase == RequestPhase::complete ||
-      phase == RequestPhase::chunk_sent) {
+  if (phase == RequestPhase::complete || phase == RequestPhase::chunk_sent) {
     waiting.add(queue, id());
     connection().schedule_retry();
   }

@@ -39,6 +39,7 @@ void Stream::check_timeouts() {
 void Stream::update_usage() {
   const std::size_t output = output_.owned_bytes();
   set_usage({.memory = own_bytes() + input_.allocated_bytes() + output,
+             .standing = is_streaming() ? own_bytes() : 0,
              .shared = output_.shared_bytes(),
              .input = input_.size(),
              .output = output,

@@ -13,7 +13,7 @@ namespace graftd::http2 {
 enum class Wait : std::uint8_t {
   small_message,  // To start the work for a message.
   large_message,
-  buffer,            // To receive a message that is larger than the initial window.
+  memory,            // To reserve the memory for a large message.
   priority_request,  // To start or to continue an ordinary HTTP request.
   request,
 };

@@ -158,7 +158,7 @@ bool WatchStream::step() {
     return false;
   }
   if (!sending_.events.empty()) {
-    return !watch_->defer_if_throttled() && send_events();
+    return send_events();
   }
   std::optional<service::WatchOutput> output = watch_->next(event_encoder);
   const bool has_events = output && !output->events.empty();
@@ -207,9 +207,9 @@ bool WatchStream::send_events() {
   if (sent_ == events.size()) {
     sent_ = 0;
     sending_ = {};
-    sending_charges_ = {};
-  } else if (!sending_charges_.first) {
-    sending_charges_ = watch_->charge_for(events);
+    sending_charge_ = {};
+  } else if (!sending_charge_) {
+    sending_charge_ = watch_->charge_for(events);
   }
   if (parts.empty()) {
     return false;

@@ -70,7 +70,7 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
   http::ChunkWriter write_chunk_;  // Set while the connection is waiting for output.
   service::WatchOutput sending_;
   std::size_t sent_ = 0;  // The number of events in sending_ that have been sent.
-  std::pair<net::Charge, net::Charge> sending_charges_;
+  net::Charge sending_charge_;
   std::optional<kv::Error> error_;  // Ends the stream.
 };
 

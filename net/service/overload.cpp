@@ -30,18 +30,10 @@ static_assert(saturated_members_max * (lane_shares.small.requests + lane_shares.
 net::ClientBudgetOptions budget_for_memory(std::size_t bytes) {
   constexpr std::size_t bytes_per_stream = 2 << 10;
   net::ClientBudgetOptions budget;
-  budget.anonymous_limits.memory = std::min(budget.anonymous_limits.memory, bytes / 8);
   const std::size_t memory = bytes - budget.anonymous_limits.memory;
   budget.limits.memory = memory;
   budget.limits.streams = memory / bytes_per_stream;
   budget.limits.watches = budget.limits.streams;
-  net::ConnectionShares& shares = budget.connection_shares;
-  shares.unsent_bytes = std::min(shares.unsent_bytes, memory / 8);
-  shares.reserved_bytes = std::min(shares.reserved_bytes, memory / 8);
-  shares.small_call_bytes = memory / 2;
-  shares.large_call_bytes = memory / 8;
-  shares.large_watch_bytes = memory / 16;
-  shares.watch_response_bytes = memory - memory / 5;
   return budget;
 }
 

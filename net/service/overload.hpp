@@ -12,10 +12,9 @@
 // A request passes the gates in this order:
 //
 //   1. net::ClientBudget bounds what all clients hold, and makes the largest consumer give way.
-//   2. net::ConnectionShares keep the work of one connection from exhausting that budget.
-//   3. RequestScheduler bounds what is in progress at the replica, and lets clients take turns.
-//   4. replica::AdmissionControl bounds the replica's pending requests, including forwarded ones.
-//   5. replica::WriteThrottle slows writes to the speed of the disks.
+//   2. RequestScheduler bounds what is in progress at the replica, and lets clients take turns.
+//   3. replica::AdmissionControl bounds the replica's pending requests, including forwarded ones.
+//   4. replica::WriteThrottle slows writes to the speed of the disks.
 //
 // The operator sets the limits of the last two, and the memory for clients. The replica cannot tell
 // clients apart, so all other limits are chosen to be reached before those of the replica.
@@ -23,7 +22,7 @@
 namespace graftd::service {
 
 // Returns the default limits of a budget, scaled so that authenticated and anonymous connections
-// together hold at most `bytes` of memory.
+// together hold at most `bytes` of memory. Requires: `bytes` exceeds the anonymous reserve.
 net::ClientBudgetOptions budget_for_memory(std::size_t bytes);
 
 // Returns the limits of the client port, for `memory_bytes` of memory and a process that can open

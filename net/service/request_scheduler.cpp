@@ -44,18 +44,6 @@ constexpr Duration memory_stall_max = std::chrono::seconds(65);
 // The most that is reserved for one page: a large value and the piece of it that is being sent.
 constexpr std::uint64_t page_reservation_max = 2 << 20;
 
-// Returns true if waiting would release no memory, or if unanswered requests hold much of it and
-// one more response still fits.
-bool is_blocked_by_requests(net::ClientBudget& budget) {
-  if (!budget.has_much_unsent_output()) {
-    return true;
-  }
-  const net::ResourceAmounts used = budget.stats().used;
-  const std::size_t held = used.requests * net::request_overhead_bytes_max +
-                           used.request_bytes * net::request_copies_max;
-  return held > budget.options().limits.memory / 32 && !budget.is_nearly_full();
-}
-
 bool lacks_quorum(const kv::Response& response) {
   const auto* error = std::get_if<kv::Error>(&response);
   if (error == nullptr) {
@@ -151,19 +139,19 @@ bool RequestScheduler::is_abandoned(const Lane& lane, const Waiting& waiting, In
          (origin.purpose != auth::RequestPurpose::cleanup && is_unwanted);
 }
 
-// Requests run one at a time if they hold that memory themselves.
-bool RequestScheduler::waits_for_memory(const Lane& lane, const Call& call, Size size) {
-  const bool frees_more = net::request_copies_max * size.request >= size.reservation;
-  if (size.reservation == 0 || (lane.requests == 0 && frees_more)) {
-    return false;
+std::optional<net::Charge> RequestScheduler::try_reserve(const Call& call,
+                                                         Size size,
+                                                         net::Turn& turn) {
+  if (size.reservation == 0) {
+    return net::Charge();
   }
-  net::ClientAccount& account = *call.origin.account;
-  const bool is_new = call.origin.purpose == auth::RequestPurpose::ordinary;
-  const bool is_held_back = is_new && account.holds_too_much_memory();
-  if (!is_held_back && account.has_room_for(size.reservation)) {
-    return false;
+  net::Charge charge =
+      call.origin.account->try_reserve(net::MemoryUse::response, size.reservation, turn);
+  if (!charge) {
+    return std::nullopt;
   }
-  return lane.requests > 0 || !is_blocked_by_requests(account.budget());
+  turn.reset();
+  return charge;
 }
 
 // The last key may exceed the page's budget. Unlike a value, it is copied.
@@ -222,28 +210,29 @@ bool RequestScheduler::has_reserved_room(Lane& lane, const Call& call, Size size
 
 void RequestScheduler::schedule(Call&& call) {
   if (call.origin.account == nullptr || !is_scheduled(call.request)) {
-    return start(nullptr, std::move(call), {});
+    return start(nullptr, std::move(call), {}, {});
   }
   const Size size = measure(call);
   start_or_enqueue(std::move(call), size);
 }
 
-// If a lane has room, its waiting requests all wait for memory, so a new one may overtake them
-// once they have had their chance.
+// If a lane has room, its waiting requests all wait for memory, so the budget decides whether a new
+// one may overtake them.
 void RequestScheduler::start_or_enqueue(Call&& call, Size size) {
   Lane* lane = lane_for(call, size);
-  if (lane != nullptr && size.reservation > 0 && !lane->waiting.empty() &&
-      !waits_for_memory(*lane, call, size)) {
-    start_waiting(*lane);
+  if (lane == nullptr) {
+    return start(nullptr, std::move(call), size, {});
   }
-  if (lane == nullptr || ((lane->has_room() || has_reserved_room(*lane, call, size)) &&
-                          !waits_for_memory(*lane, call, size))) {
-    return start(lane, std::move(call), size);
+  net::Turn turn;
+  if (lane->has_room() || has_reserved_room(*lane, call, size)) {
+    if (std::optional<net::Charge> memory = try_reserve(call, size, turn)) {
+      return start(lane, std::move(call), size, *std::move(memory));
+    }
   }
-  enqueue(*lane, std::move(call), size);
+  enqueue(*lane, std::move(call), size, std::move(turn));
 }
 
-void RequestScheduler::enqueue(Lane& lane, Call&& call, Size size) {
+void RequestScheduler::enqueue(Lane& lane, Call&& call, Size size, net::Turn turn) {
   net::ClientAccount& account = *call.origin.account;
   const bool is_prepaid = size.request > net::small_request_bytes_max &&
                           call.origin.purpose == auth::RequestPurpose::ordinary;
@@ -256,7 +245,7 @@ void RequestScheduler::enqueue(Lane& lane, Call&& call, Size size) {
     timeout = std::max(timeout, burst_stall_max);
   }
   Queue& queue = lane.waiting[account.user()][account.address()][&account];
-  queue.push({std::move(call), size, now, timeout, std::move(charge)});
+  queue.push({std::move(call), size, now, timeout, std::move(charge), std::move(turn)});
   schedule_poll();
 }
 
@@ -264,7 +253,7 @@ void RequestScheduler::enqueue(Lane& lane, Call&& call, Size size) {
 // it. By then it is charged to the connection. The place is released in a later iteration of the
 // event loop even if that is the client's thread. Otherwise each response would start the next
 // read, and all waiting reads would be encoded before Raft runs or an evicted connection is closed.
-void RequestScheduler::start(Lane* lane, Call&& call, Size size) {
+void RequestScheduler::start(Lane* lane, Call&& call, Size size, net::Charge memory) {
   if (lane == nullptr && call.responses == nullptr) {
     return callbacks_.start_request(
         std::move(call.request), call.deadline, std::move(call.origin), std::move(call.done));
@@ -278,9 +267,9 @@ void RequestScheduler::start(Lane* lane, Call&& call, Size size) {
     }
   }
   std::shared_ptr<net::Charge> reservation;
-  if (size.reservation > 0) {
-    reservation = std::make_shared<net::Charge>(
-        call.origin.account->try_charge(net::Resource::memory, size.reservation));
+  if (memory) {
+    memory.resize(size.reservation);
+    reservation = std::make_shared<net::Charge>(std::move(memory));
   }
   auto on_response =
       [this, lane, size, reservation, responses = call.responses, done = std::move(call.done)](
@@ -333,8 +322,11 @@ void RequestScheduler::start_waiting(Lane& lane) {
   }
   lane.is_starting = true;
   std::optional<Waiting> next;
+  std::optional<net::Charge> memory;
   const auto take_first = [&](Queue& queue) {
-    if (waits_for_memory(lane, queue.front().call, queue.front().size)) {
+    Waiting& first = queue.front();
+    memory = try_reserve(first.call, first.size, first.turn);
+    if (!memory) {
       return false;
     }
     next = queue.pop();
@@ -345,6 +337,7 @@ void RequestScheduler::start_waiting(Lane& lane) {
     const bool is_too_late = is_abandoned(lane, *next, now);
     next->call.deadline = deadline_of(lane, *next, now);
     Call call = std::move(next->call);
+    net::Charge reservation = *std::move(memory);
     next.reset();
     if (is_too_late) {
       reject_abandoned(std::move(call));
@@ -352,9 +345,10 @@ void RequestScheduler::start_waiting(Lane& lane) {
     }
     const Size size = measure(call);  // The keys may have grown in the meantime.
     Lane* current_lane = lane_for(call, size);
-    if (current_lane == &lane) {
-      start(&lane, std::move(call), size);
+    if (current_lane == &lane && (reservation || size.reservation == 0)) {
+      start(&lane, std::move(call), size, std::move(reservation));
     } else {
+      reservation.reset();
       start_or_enqueue(std::move(call), size);
     }
   }
@@ -386,7 +380,7 @@ void RequestScheduler::poll() {
 void RequestScheduler::schedule_poll() {
   if (!is_poll_scheduled_) {
     is_poll_scheduled_ = true;
-    poll_timer_.set(callbacks_.now() + net::ClientAccount::throttle_interval);
+    poll_timer_.set(callbacks_.now() + net::ClientAccount::retry_interval);
   }
 }
 

@@ -14,6 +14,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 
 namespace graftd::service {
@@ -106,6 +107,7 @@ class RequestScheduler {
     Instant since;
     Duration timeout;  // The time that the call had left when it began to wait.
     net::Charge charge;
+    net::Turn turn;  // For the memory of its response.
   };
 
   using Queue = net::Fifo<Waiting>;
@@ -134,7 +136,9 @@ class RequestScheduler {
   // Returns true if that deadline has passed or the client is gone.
   static bool is_abandoned(const Lane& lane, const Waiting& waiting, Instant now);
 
-  static bool waits_for_memory(const Lane& lane, const Call& call, Size size);
+  // Returns the memory for the response, which is empty if it needs none, or nullopt if the call
+  // has to wait.
+  static std::optional<net::Charge> try_reserve(const Call& call, Size size, net::Turn& turn);
 
   static bool has_reserved_room(Lane& lane, const Call& call, Size size);
 
@@ -143,9 +147,9 @@ class RequestScheduler {
   // Returns null if the request is passed on directly.
   Lane* lane_for(const Call& call, Size size);
   void start_or_enqueue(Call&& call, Size size);
-  void enqueue(Lane& lane, Call&& call, Size size);
+  void enqueue(Lane& lane, Call&& call, Size size, net::Turn turn);
   // `lane` may be null.
-  void start(Lane* lane, Call&& call, Size size);
+  void start(Lane* lane, Call&& call, Size size, net::Charge memory);
   void release(Lane* lane, Size size);
   void start_waiting(Lane& lane);
   void poll();

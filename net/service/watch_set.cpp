@@ -16,12 +16,16 @@ namespace {
 // The size after which an output with events ends with the current revision.
 constexpr std::size_t output_bytes_max = 256 << 10;
 
+// A response up to this size is never assembled for its size alone. It fits a value of the default
+// maximum size with its previous value.
+constexpr std::size_t plain_response_bytes_max = 4 << 20;
+
 // The memory of a stream, of a watch without its range, and of an event without its key and values.
 constexpr std::size_t set_overhead = 2048;
 constexpr std::size_t watch_overhead = 640;
 constexpr std::size_t held_event_overhead = 256;
 
-// Larger watches count toward ConnectionShares::large_watch_bytes.
+// The larger watches of a stream may take only a small share of the memory.
 constexpr std::size_t small_watch_bytes_max = 8 << 10;
 
 // The cost of one step and of one event in an output, in the units of WatchFeed::work_left_.
@@ -32,7 +36,7 @@ constexpr int steps_per_turn = 64;
 
 constexpr Duration token_check_interval = std::chrono::seconds(10);
 
-// How long a large revision waits before it takes the memory of a clearly larger consumer.
+// How long a large revision waits before it takes the memory of a much larger user.
 constexpr Duration displacement_delay = std::chrono::seconds(5);
 
 // How long a large revision waits while no other one gets memory either. By then, the responses
@@ -90,7 +94,7 @@ WatchSet::WatchSet(std::shared_ptr<WatchFeed> feed,
       account_(std::move(account)),
       step_(std::move(step)),
       client_(!auth_context_->user().empty() ? auth_context_->user() : account_->address()),
-      charge_(account_->charge(net::Resource::memory, set_overhead)),
+      charge_(account_->charge(net::MemoryUse::standing, set_overhead)),
       auth_revision_(feed_->authorizer_.current_state().revision),
       token_check_at_(now() + token_check_interval) {
   feed_->sets_.insert(this);
@@ -109,7 +113,7 @@ WatchSet::~WatchSet() {
 // ---- Adding and removing watches ----
 
 std::optional<kv::Error> WatchSet::check_size(std::size_t bytes) const {
-  const std::size_t limit = account_->shares().large_watch_bytes;
+  const std::size_t limit = account_->budget().guaranteed_bytes();
   if (bytes <= small_watch_bytes_max || large_watch_bytes_ == 0 ||
       large_watch_bytes_ + bytes <= limit) {
     return std::nullopt;
@@ -170,9 +174,7 @@ std::optional<kv::Error> WatchSet::insert(std::int64_t id,
       return kv::Error{kv::ErrorCode::busy, account_->describe_refusal(net::Resource::watches)};
     }
   }
-  net::Charge memory_charge = is_new ? account_->try_charge(net::Resource::memory, bytes)
-                                     : account_->charge(net::Resource::memory, bytes);
-  if (!memory_charge) {
+  if (is_new && !account_->can_allocate(bytes)) {
     return kv::Error{kv::ErrorCode::busy, account_->describe_refusal(net::Resource::memory)};
   }
   WatchCursor& watch = watches_[id];
@@ -182,7 +184,7 @@ std::optional<kv::Error> WatchSet::insert(std::int64_t id,
   watch.options = std::move(options);
   watch.starts_in_future = start > following;
   watch.count_charge = std::move(count_charge);
-  watch.memory_charge = std::move(memory_charge);
+  watch.memory_charge = account_->charge(net::MemoryUse::standing, bytes);
   large_watch_bytes_ += bytes > small_watch_bytes_max ? bytes : 0;
   ++feed_->watch_count_;
   if (watch.starts_in_future) {
@@ -408,7 +410,7 @@ std::optional<WatchOutput> WatchSet::next_progress() {
 }
 
 std::optional<WatchOutput> WatchSet::next_events() {
-  if (ready_.empty() || defer_if_throttled()) {
+  if (ready_.empty()) {
     return std::nullopt;
   }
   WatchCursor& watch = ready_.front();
@@ -423,6 +425,7 @@ std::optional<WatchOutput> WatchSet::next_events() {
     finished_read_.reset();
   }
   if (awaits_memory()) {
+    turn_.reset();
     retry_assembly(watch);
     return std::nullopt;
   }
@@ -453,6 +456,7 @@ std::optional<WatchOutput> WatchSet::next_events() {
   advance(watch, next_revision);
   has_more_work_ = true;
   if (events.empty()) {
+    turn_.reset();
     return std::nullopt;
   }
   std::size_t bytes = 0;
@@ -482,11 +486,18 @@ net::SharedOutput WatchSet::encode(const WatchOutput& output,
     reservation.resize(reservation.amount() - std::min(bytes, reservation.amount()));
   };
   if (output.is_run(index)) {
+    turn_.reset();
     std::string& run = output.large->runs[index];
     release(run.size());
     return account_->budget().share(std::move(run));
   }
   net::SharedOutput bytes = encode_event(output, index, encoder);
+  if (bytes != nullptr) {
+    turn_.reset();
+  }
+  if (bytes != nullptr && index + 1 == output.events.size()) {
+    response_memory_.reset();
+  }
   if (bytes != nullptr && output.large != nullptr && !output.allows_fragments) {
     release(encoded_memory(output.size_at(index), encoder.encoding));
   }
@@ -510,7 +521,7 @@ net::SharedOutput WatchSet::encode_event(const WatchOutput& output,
   }
   // Only the first event waits for memory, because a response that has begun holds some.
   if (index == 0 && output.large == nullptr && !admit_response(output)) {
-    feed_->schedule_at(*this, now() + net::ClientAccount::throttle_interval);
+    feed_->schedule_at(*this, now() + net::ClientAccount::retry_interval);
     return nullptr;
   }
   kv::WatchEvent event = event_to_send(output, index);
@@ -593,25 +604,13 @@ void WatchSet::count_encoded(std::size_t events) {
   feed_->work_left_ -= event_work * static_cast<std::int64_t>(events);
 }
 
-bool WatchSet::defer_if_throttled() {
-  const bool is_throttled = account_->is_throttled();
-  if (is_throttled) {
-    feed_->schedule_at(*this, now() + net::ClientAccount::throttle_interval);
-  }
-  return is_throttled;
-}
-
 // The values belong to the store, which counts them, at least until they are compacted.
-std::pair<net::Charge, net::Charge> WatchSet::charge_for(
-    const std::vector<SharedEvent>& events) const {
-  std::size_t own_bytes = events.capacity() * sizeof(SharedEvent);
-  std::size_t shared_bytes = 0;
+net::Charge WatchSet::charge_for(const std::vector<SharedEvent>& events) const {
+  std::size_t bytes = events.capacity() * sizeof(SharedEvent);
   for (const SharedEvent& event : events) {
-    own_bytes += event.use_count() == 1 ? held_event_overhead + event->key.size() : 0;
-    shared_bytes += event_size(*event, true);
+    bytes += event.use_count() == 1 ? held_event_overhead + event->key.size() : 0;
   }
-  return {account_->charge(net::Resource::memory, own_bytes),
-          account_->charge_shared(shared_bytes)};
+  return account_->charge(net::Resource::memory, bytes);
 }
 
 void WatchSet::add_load(net::LoadTables& tables, Instant now) {
@@ -673,6 +672,13 @@ std::optional<kv::WatchRequest> WatchSet::start_read() {
       read_ = {};
       return std::nullopt;
     }
+    // Otherwise many streams could read their events, and hold them while they wait for memory.
+    if (needs_events && !account_->try_reserve(net::MemoryUse::response, output_bytes_max, turn_)) {
+      is_read_requested_ = false;
+      read_ = {};
+      feed_->schedule_at(*this, now() + net::ClientAccount::retry_interval);
+      return std::nullopt;
+    }
     const WatchCursor& next = needs_events ? ready_.front() : behind_.front();
     read_ = {.id = next.id,
              .serial = next.serial,
@@ -731,7 +737,7 @@ void WatchSet::finish_read(const replica::ClientResponse& result) {
   if (read_.assembly && read_.assembly->charge) {
     finish_assembly();
   }
-  read_.charges = charge_for(read_.batch.events);
+  read_.charge = charge_for(read_.batch.events);
   finished_read_ = std::exchange(read_, {});
   needs_events_ = false;
 }
@@ -745,28 +751,22 @@ WatchCursor* WatchSet::watch_of(const Read& read) {
              : nullptr;
 }
 
-// The waiting watches may hold the memory themselves, so one goes ahead now and then if it fits.
 bool WatchSet::admit_response(const WatchOutput& output) {
-  constexpr Duration stall_max = std::chrono::milliseconds(100);
   std::size_t bytes = 0;
   for (const SharedEvent& event : output.events) {
     bytes += event_size(*event, output.prev_kv);
   }
-  if (bytes <= net::small_request_bytes_max) {
+  if (bytes <= net::small_request_bytes_max || response_memory_) {
     return true;
   }
-  if (!account_->has_room_for(bytes)) {
-    if (now() - feed_->response_started_at_ < stall_max) {
-      return false;
-    }
-    const net::ClientBudget& budget = account_->budget();
-    const std::size_t limit = budget.limits().memory;
-    if (budget.stats().used.memory + bytes > limit - limit / 16) {
-      return false;
-    }
+  if (output.allows_fragments) {
+    bytes = std::min(bytes, plain_response_bytes_max);
   }
-  feed_->response_started_at_ = now();
-  return true;
+  response_memory_ = account_->try_reserve(net::MemoryUse::response, bytes, turn_);
+  if (response_memory_) {
+    turn_.reset();
+  }
+  return static_cast<bool>(response_memory_);
 }
 
 // ---- Large revisions ----
@@ -780,14 +780,7 @@ bool WatchSet::needs_reservation(const WatchOptions& options, const SharedBatch&
   for (const SharedEvent& event : batch.events) {
     bytes += event_size(*event, options.prev_kv);
   }
-  return bytes > output_bytes_max && bytes > account_->shares().watch_response_bytes / 4;
-}
-
-// ClientAccount::try_charge() could evict the client of another assembly, which would start over.
-bool WatchSet::has_free_memory(std::size_t bytes) const {
-  const net::ClientBudget& budget = account_->budget();
-  const std::size_t limit = budget.limits().memory;
-  return budget.stats().used.memory + bytes <= limit - limit / 8;
+  return bytes > std::max(plain_response_bytes_max, account_->budget().guaranteed_bytes());
 }
 
 void WatchSet::assemble(const WatchOptions& options, const SharedBatch& part) {
@@ -802,8 +795,10 @@ void WatchSet::assemble(const WatchOptions& options, const SharedBatch& part) {
   if (bytes <= assembly.charge.amount()) {
     return;
   }
-  if (assembly.charge && bytes <= account_->shares().watch_response_bytes &&
-      has_free_memory(bytes - assembly.charge.amount())) {
+  // ClientAccount::try_charge() could evict the client of another assembly, which would start over.
+  const net::ClientBudget& budget = account_->budget();
+  if (assembly.charge && bytes <= budget.response_memory_max() &&
+      budget.has_free_memory(bytes - assembly.charge.amount())) {
     assembly.charge.resize(bytes);
   } else {
     assembly.charge.reset();
@@ -852,12 +847,12 @@ void WatchSet::finish_assembly() {
 void WatchSet::retry_assembly(WatchCursor& watch) {
   const Assembly& measured = *finished_read_->assembly;
   const std::size_t bytes = measured.bytes();
-  if (bytes > account_->shares().watch_response_bytes) {
+  if (bytes > account_->budget().response_memory_max()) {
     return fail_for_memory(watch, measured);
   }
   const bool may_displace = now() - measured.measured_at >= displacement_delay;
   net::Charge charge;
-  if (!is_read_requested_ && (has_free_memory(bytes) || may_displace)) {
+  if (!is_read_requested_ && (account_->budget().has_free_memory(bytes) || may_displace)) {
     charge = account_->try_charge(net::Resource::memory, bytes);
   }
   if (!charge) {
@@ -865,7 +860,7 @@ void WatchSet::retry_assembly(WatchCursor& watch) {
     if (stall > assembly_stall_max) {
       return fail_for_memory(watch, measured);
     }
-    return feed_->schedule_at(*this, now() + net::ClientAccount::throttle_interval);
+    return feed_->schedule_at(*this, now() + net::ClientAccount::retry_interval);
   }
   read_ = *std::exchange(finished_read_, std::nullopt);
   read_.assembly = Assembly{std::move(charge)};
@@ -881,7 +876,7 @@ void WatchSet::fail_for_memory(WatchCursor& watch, const Assembly& assembly) {
       "clients ({} MiB in use); {}, or raise {}",
       assembly.revision.value,
       assembly.bytes() >> 20,
-      budget.limits().memory >> 20,
+      budget.options().limits.memory >> 20,
       budget.stats().used.memory >> 20,
       watch.options.allows_fragments ? "watch fewer keys" : fragment_advice,
       budget.options().flag);

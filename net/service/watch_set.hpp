@@ -117,14 +117,11 @@ class WatchSet : public std::enable_shared_from_this<WatchSet> {
   // Returns the error that must end the stream because values could not be loaded, if any.
   const std::optional<kv::Error>& load_error() const { return load_error_; }
 
-  // Returns true if the connection must not produce output now. The set then runs again later.
-  bool defer_if_throttled();
-
   // Counts the encoding of `events` events toward the current slice of the feed.
   void count_encoded(std::size_t events);
 
-  // Returns the charges for keeping `events` while the client is not reading.
-  std::pair<net::Charge, net::Charge> charge_for(const std::vector<SharedEvent>& events) const;
+  // Returns the charge for keeping `events` while the client is not reading.
+  net::Charge charge_for(const std::vector<SharedEvent>& events) const;
 
   // Returns true if a watch starts later than at the revision after `current`.
   bool has_watch_starting_after(Revision current) const;
@@ -164,7 +161,7 @@ class WatchSet : public std::enable_shared_from_this<WatchSet> {
     Revision start_revision{};
     SharedBatch batch{};
     std::shared_ptr<LargeOutput> large{};
-    std::pair<net::Charge, net::Charge> charges{};
+    net::Charge charge{};
     bool reads_events = false;           // False for a search for the next event.
     std::optional<Assembly> assembly{};  // Remains in a finished read that waits for memory.
     std::uint64_t resume_at = 0;         // Where the next part starts.
@@ -210,7 +207,6 @@ class WatchSet : public std::enable_shared_from_this<WatchSet> {
   WatchCursor* watch_of(const Read& read);
 
   bool needs_reservation(const WatchOptions& options, const SharedBatch& batch) const;
-  bool has_free_memory(std::size_t bytes) const;
   void assemble(const WatchOptions& options, const SharedBatch& part);
   void assemble_event(const WatchOptions& options, const SharedEvent& event);
   void finish_assembly();
@@ -253,6 +249,8 @@ class WatchSet : public std::enable_shared_from_this<WatchSet> {
   std::optional<EventEncoder> encoder_;  // From the latest call of next().
   Read read_;
   std::optional<Read> finished_read_;
+  net::Turn turn_;               // Kept from the read of an output until its encoding begins.
+  net::Charge response_memory_;  // For the output that is being encoded.
   bool is_loading_ = false;
   std::list<net::SharedOutput> loaded_events_;  // The next results of encode().
   std::optional<kv::Error> load_error_;

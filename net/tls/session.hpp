@@ -127,6 +127,8 @@ class Session {
 
   // Returns an estimate of the heap memory that the session holds, including OpenSSL's.
   std::size_t memory_bytes() const;
+  // About the result of memory_bytes() during a handshake.
+  static constexpr std::size_t handshake_bytes_typical = 64 << 10;
   // Frees a large input buffer if it is empty. Requires: no read into input_buffer() is pending.
   void shrink_input_buffer();
 

@@ -51,9 +51,10 @@ class Socket {
 
   // Charges the TLS state and the ciphertext buffers to `account` for the lifetime of this socket,
   // and makes the handshake take turns with those of other client addresses. Call it before
-  // async_handshake().
+  // async_handshake(). The handshake is charged in advance, because many connections can be
+  // accepted before the first of them has begun.
   void charge_to(net::ClientAccount& account) {
-    memory_ = account.charge(net::Resource::memory, 0);
+    memory_ = account.charge(net::MemoryUse::standing, Session::handshake_bytes_typical);
     client_address_ = account.address();
   }
 

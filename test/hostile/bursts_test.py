@@ -14,7 +14,7 @@ import pytest
 from harness import Cluster, wait_until
 from harness.archive import read_metric
 from harness.gateway import b64
-from harness.grpc_client import GrpcConnection
+from harness.grpc_client import GrpcConnection, GrpcError
 from harness.wire import DATA, DEFAULT_WINDOW, PUT, RANGE, TXN, WATCH, field, http_request, prefix_range, window_update
 
 CLIENTS = 100
@@ -64,13 +64,11 @@ GRPC_BURSTS = {
     "long transaction": calls(TXN, field(2, field(1, THREE)) + field(2, field(1, field(1, bytes(50_000))))),
     "watch": replay,
 }
-# A request that waits still holds its first window of input, which the client sends unasked. These must fit into the
-# last eighth of the memory, or the largest consumer is evicted. Each entry has the number of clients and their calls.
 UPLOAD_BURSTS = {
-    "put": (50, calls(PUT, field(1, b"w") + field(2, VALUE))),
-    "several puts": (30, calls(PUT, field(1, b"w") + field(2, VALUE), 3)),
-    "puts within the first window": (55, calls(PUT, field(1, b"w") + field(2, bytes(60_000)), 3)),
-    "put with the previous value": (50, calls(PUT, field(1, b"v/099") + field(2, VALUE) + field(4, 1))),
+    "put": calls(PUT, field(1, b"w") + field(2, VALUE)),
+    "several puts": calls(PUT, field(1, b"w") + field(2, VALUE), 3),
+    "puts within the first window": calls(PUT, field(1, b"w") + field(2, bytes(60_000)), 3),
+    "put with the previous value": calls(PUT, field(1, b"v/099") + field(2, VALUE) + field(4, 1)),
 }
 HTTP_BURSTS = {
     "get": ("GET", "/v1/kv/v/000?timeout=1m", None),
@@ -102,18 +100,57 @@ def test_every_grpc_client_is_served(node, name):
 @pytest.mark.parametrize("interval_s", [0, 0.02], ids=["at once", "one after another"])
 @pytest.mark.parametrize("name", UPLOAD_BURSTS)
 def test_every_upload_is_served_although_the_disk_stalls(node, name, interval_s):
-    clients, upload = UPLOAD_BURSTS[name]
-    with contextlib.ExitStack() as stack, futures.ThreadPoolExecutor(clients) as pool:
-        connections = [stack.enter_context(SlowConnection(node.http_port)) for _ in range(clients)]
+    with contextlib.ExitStack() as stack, futures.ThreadPoolExecutor(CLIENTS) as pool:
+        connections = [stack.enter_context(SlowConnection(node.http_port)) for _ in range(CLIENTS)]
         node.delay_fsync(3000)
         uploads = []
         for connection in connections:
-            uploads.append(pool.submit(upload, connection, 0))
+            uploads.append(pool.submit(UPLOAD_BURSTS[name], connection, 0))
             time.sleep(interval_s)
         time.sleep(DELAY_S)
         node.delay_fsync(0)
         for each in uploads:
             each.result()
+
+
+def test_uploads_beyond_the_room_for_waiting_are_refused_and_the_others_served(node):
+    request = field(1, b"w") + field(2, bytes(60_000))
+
+    def upload(connection):
+        outcomes = []
+        for stream in [connection.start(PUT, request) for _ in range(10)]:
+            with contextlib.suppress(GrpcError):
+                list(connection.messages(stream))
+            outcomes.append(stream.outcome)
+        return outcomes
+
+    with contextlib.ExitStack() as stack, futures.ThreadPoolExecutor(CLIENTS) as pool:
+        connections = [stack.enter_context(GrpcConnection(node.http_port, 120)) for _ in range(CLIENTS)]
+        node.delay_fsync(3000)
+        uploads = pool.map(upload, connections)
+        wait_until("full memory", lambda: read_metric(node.http_port, "graftd_client_memory_bytes") > 48 << 20)
+        node.delay_fsync(0)
+        assert {outcome for outcomes in uploads for outcome in outcomes} <= {"grpc 0", "grpc 8"}
+        for connection in connections:
+            connection.call(PUT, request)
+
+
+def test_a_fleet_logs_in_at_once():
+    """The logins exceed the anonymous reserve, and most of them wait for longer than an anonymous call may take."""
+    clients = 300
+    with Cluster(1, ["-client-memory", "160MiB"], secure=True) as cluster, contextlib.ExitStack() as stack:
+        node = cluster.start().wait_leader()
+        for user, settings in (("admin", {"roles": ["admin"]}), ("agent", {"roles": [], "password": "a password"})):
+            assert node.request("PUT", f"/v1/users/{user}", json.dumps(settings)).status == 200
+        tls = cluster.tls("anybody")
+        tls.set_alpn_protocols(["h2"])
+
+        def log_in(_):
+            connection = stack.enter_context(GrpcConnection(node.http_port, 120, tls))
+            return connection.call("/etcdserverpb.Auth/Authenticate", field(1, b"agent") + field(2, b"a password"))
+
+        with futures.ThreadPoolExecutor(clients) as pool:
+            assert all(list(pool.map(log_in, range(clients))))
 
 
 @pytest.mark.parametrize("name", HTTP_BURSTS)

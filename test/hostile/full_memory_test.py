@@ -77,10 +77,10 @@ def call(node, method, request):
         return connection.call(method, request)
 
 
-def fill(node, numbers, percent):
+def fill(node, puts, percent):
     """Writes new keys until the store takes `percent` of its memory quota, or has raised the alarm."""
     def write_more():
-        with contextlib.suppress(OSError, GrpcError):  # As the largest consumer, the writer may be disconnected.
+        with contextlib.suppress(GrpcError):  # The store may be full.
             with GrpcConnection(node.http_port, DEADLINE_S) as connection:
                 for _ in range(8):
                     for stream in [connection.start(TXN, transaction()) for _ in range(4)]:
@@ -90,13 +90,23 @@ def fill(node, numbers, percent):
                            status["memory_used_bytes"] * 100 > percent * status["memory_quota_bytes"])
 
     def transaction():
-        return b"".join(field(2, field(2, field(1, b"data/%020d" % next(numbers)) + field(2, VALUE)))
-                        for _ in range(128))
+        return b"".join(field(2, field(2, next(puts))) for _ in range(128))
     node.wait_for(f"{percent}% of the memory quota", write_more, DEADLINE_S, 0)
     print(f"at {percent}%, {node} has {node.memory_bytes('VmRSS') // MIB} MiB")
 
 
-def test_members_that_are_full_of_watchers_and_data_survive_a_snapshot(limit_memory):
+def upload_together(node, clients):
+    """Each client puts a value of 1.4 MB, and is served or refused."""
+    def upload(number):
+        with contextlib.suppress(GrpcError):
+            call(node, PUT, field(1, b"large/%d" % number) + field(2, bytes(1_400_000)))
+    with concurrent.futures.ThreadPoolExecutor(clients) as pool:
+        list(pool.map(upload, range(clients)))
+
+
+@pytest.mark.parametrize("key_format, value, uploaders", [(b"data/%020d", VALUE, 0), (b"d%x", b"", 150)],
+                         ids=["small values", "tiny keys and uploads"])
+def test_members_that_are_full_of_watchers_and_data_survive_a_snapshot(limit_memory, key_format, value, uploaders):
     files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     if files < OPEN_FILES:
         pytest.skip(f"needs {OPEN_FILES} open files")
@@ -115,13 +125,15 @@ def test_members_that_are_full_of_watchers_and_data_survive_a_snapshot(limit_mem
             assert count_events(watchers) == len(watchers) > 1000
         wait_until("a warning", lambda: b"memory for clients" in cluster.client("status").stdout)
 
-        numbers = itertools.count()
-        fill(leader, numbers, 40)
+        puts = (field(1, key_format % number) + field(2, value) for number in itertools.count())
+        fill(leader, puts, 40)
         keep_alive(fleets)
         behind.process.send_signal(signal.SIGSTOP)
-        fill(leader, numbers, 85)
+        fill(leader, puts, 85)
         wait_until("a warning", lambda: re.search(rb"(?s)\(memory\).*nearly\s+full", leader.client("status").stdout))
-        fill(leader, numbers, 100)
+        if uploaders:
+            upload_together(leader, uploaders)
+        fill(leader, puts, 100)
         keep_alive(fleets)
         index = leader.status()["applied_index"]
         behind.process.send_signal(signal.SIGCONT)
@@ -129,10 +141,8 @@ def test_members_that_are_full_of_watchers_and_data_survive_a_snapshot(limit_mem
                         DEADLINE_S, 0.5)
         assert "received snapshot" in behind.log()
         keep_alive(fleets)
-        for node, watchers in zip(cluster.nodes, fleets):
-            watchers += open_watchers(node, stack)
 
-        revision = header_revision(call(leader, "/etcdserverpb.KV/DeleteRange", prefix_range(b"data/")))
+        revision = header_revision(call(leader, "/etcdserverpb.KV/DeleteRange", prefix_range(b"d")))
         call(leader, "/etcdserverpb.KV/Compact", field(1, revision))
         for alarm in call(leader, "/etcdserverpb.Maintenance/Alarm", b"")[2]:
             call(leader, "/etcdserverpb.Maintenance/Alarm",
@@ -142,4 +152,4 @@ def test_members_that_are_full_of_watchers_and_data_survive_a_snapshot(limit_mem
             kept = count_events(watchers)
             assert node.alive()
             print(f"{node} kept {kept} watchers, with a peak of {node.memory_bytes('VmHWM') // MIB} MiB")
-            assert kept > 100
+            assert kept == len(watchers) or node is behind

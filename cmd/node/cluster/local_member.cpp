@@ -2,6 +2,7 @@
 
 #include "cmd/cli/logging/log.hpp"
 #include "cmd/node/cluster/formation_settings.hpp"
+#include "cmd/node/options/sizing.hpp"
 #include "net/loop/clock.hpp"
 #include "store/log/repair.hpp"
 
@@ -66,12 +67,28 @@ void LocalMember::on_tick(const kv::StatusResponse& status) {
       !has_removed_damaged_log_) {
     remove_damaged_log();
   }
+  if (const auto shortage = find_memory_shortage(); shortage && !shutdown_.in_progress()) {
+    logging::log_error("cannot run node", {{"detail", *shortage}});
+    return shutdown_.stop(1);
+  }
   survey();
   // The configuration has other addresses if the node runs on an old copy of its data directory.
   if (status.is_caught_up() && !shutdown_.in_progress() &&
       announced_at_ != replica_.configuration_index()) {
     announce_address();
   }
+}
+
+std::optional<std::string> LocalMember::find_memory_shortage() const {
+  if (replica_.service().has(ServiceState::recovering)) {
+    return std::nullopt;
+  }
+  return find_share_shortage(options_, replica_.store().quota().status());
+}
+
+bool LocalMember::is_caught_up() const {
+  const Service service = replica_.service();
+  return !service.has(ServiceState::recovering) && !service.has(ServiceState::lagging);
 }
 
 void LocalMember::remove_damaged_log() {
@@ -232,6 +249,14 @@ void LocalMember::announce_address() {
     request.member_id = member_id_of(identity_.node, *self);
     request.raft_address = self->raft_address;
     request.peer_urls = self->peer_urls;
+  }
+  const bool lowers_quota =
+      request.quota_bytes < self->quota_bytes ||
+      std::max(request.quota_bytes, request.disk_quota_bytes) < self->total_quota_bytes();
+  if (lowers_quota && !is_caught_up()) {
+    request.quota_bytes = self->quota_bytes;
+    request.strict_quota_bytes = self->strict_quota_bytes;
+    request.disk_quota_bytes = self->disk_quota_bytes;
   }
   if (!has_moved && self->http_address == request.http_address &&
       self->client_urls == request.client_urls && self->quota_bytes == request.quota_bytes &&

@@ -40,8 +40,13 @@ class LocalMember {
   void connect(Configuration known_members);
 
   // Submits a request to update this node's client addresses and quota if the cluster configuration
-  // lists different ones, and its peer address if it has moved.
+  // lists different ones, and its peer address if it has moved. A lower quota is announced only
+  // once the node has caught up, and thus knows that the store fits.
   void announce_address();
+
+  // Returns why the node must exit if it has recovered and is too small for the store; see
+  // find_share_shortage().
+  std::optional<std::string> find_memory_shortage() const;
 
   // Updates the peer connections to match the replica's cluster configuration. Returns true if that
   // changed known_members(). Does not allocate while the configuration is committed and unchanged.
@@ -75,6 +80,7 @@ class LocalMember {
 
  private:
   formation::View view() const;
+  bool is_caught_up() const;
   void survey();
   void decide(const SurveyResult& survey);
   void save_in_background();

@@ -187,8 +187,8 @@ void add_client_budget(metrics::TextWriter& out, const net::ClientBudget& budget
             "Memory held for client connections, requests, watches and unsent responses.",
             std::uint64_t{stats.used.memory + stats.anonymous_used.memory});
   out.gauge("graftd_client_memory_bytes_max",
-            "Limit of graftd_client_memory_bytes, which falls as the store grows.",
-            std::uint64_t{budget.limits().memory + options.anonymous_limits.memory});
+            "Limit of graftd_client_memory_bytes.",
+            std::uint64_t{options.limits.memory + options.anonymous_limits.memory});
   out.gauge("graftd_client_anonymous_connections",
             "Open connections that have shown no valid certificate or token.",
             std::uint64_t{stats.anonymous_used.connections});

@@ -231,9 +231,8 @@ std::vector<Row> general_rows(Flags& flags, Options& options) {
        Setting::http_threads},
       {"client-memory",
        size(options.client_memory_bytes, client_memory_min, 1024 * gibibyte),
-       "most memory for all client connections, requests, watches and unsent responses; at the "
-       "limit, the largest consumer is slowed or disconnected (default: what the store leaves "
-       "free, and at most 1792MiB without a memory limit)",
+       "memory for all client connections, requests, watches and unsent responses, which the "
+       "store cannot use (default: a third of the usable memory, at most 1792MiB)",
        by_variable,
        Setting::client_memory},
       {"quota-bytes",
@@ -761,10 +760,14 @@ Flags read_settings(const Source& source, Options& options) {
   Flags flags;
   const std::vector<Row> table = make_table(flags, options);
   const auto store = [&](const Row& row) { std::ranges::for_each(source(row), row.field.store); };
-  // The number of threads determines the usable memory, and that the defaults of the sizes.
+  // The number of threads determines the usable memory, and its division the defaults of the sizes.
   options.http_threads = http_threads_default();
   store(row_of(Setting::http_threads, table));
-  options.memory_limit = find_memory_limit(options.http_threads);
+  options.hash_threads = std::max<std::size_t>(usable_cores() / 2, 1);
+  options.memory_limit = find_memory_limit(options.http_threads + options.hash_threads);
+  options.client_memory_bytes = default_client_memory(options.memory_limit);
+  store(row_of(Setting::client_memory, table));
+  check_client_memory(options);
   scale_defaults_to_memory(options);
   std::ranges::for_each(table, store);
   replica::LimitSettings& limits = options.replica.limit_settings;

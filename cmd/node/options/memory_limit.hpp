@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-// Finds out how much memory the operating system lets this process use.
+// Finds out how much memory and how many cores the operating system lets this process use.
 
 namespace graftd::node {
 
@@ -14,16 +14,22 @@ struct MemoryLimit {
   std::string source;              // For messages, such as "the cgroup's memory limit".
   std::uint64_t bytes = 0;         // The limit itself.
   std::uint64_t usable_bytes = 0;  // What remains for the store, the Raft log and the clients.
-  bool is_shared = false;          // True for the machine's memory, which other programs use too.
 };
 
 // Returns the limit that leaves the least usable memory, among the machine's memory, the cgroup's
-// limit, RLIMIT_DATA and RLIMIT_AS. The last two also count the stacks of `http_threads`.
-MemoryLimit find_memory_limit(std::size_t http_threads);
+// limit, RLIMIT_DATA and RLIMIT_AS. The last two also count the stacks of the fixed threads, and
+// of `extra_threads` more.
+MemoryLimit find_memory_limit(std::size_t extra_threads);
 
 // Returns the smallest memory limit of this process's cgroup and its ancestors, in cgroup v1 or v2,
 // or nullopt if none can be read. Tests pass a directory as `root`, which is prepended to all
 // paths.
 std::optional<std::uint64_t> read_cgroup_memory_limit(const std::string& root = "");
+
+// Like read_cgroup_memory_limit(), for the CPU limit in cores, rounded up.
+std::optional<std::uint64_t> read_cgroup_cpu_limit(const std::string& root = "");
+
+// Returns the number of cores that the affinity mask and the cgroup let this process use.
+std::size_t usable_cores();
 
 }  // namespace graftd::node

@@ -124,6 +124,7 @@ struct Options {
   // The number of threads that serve client connections. With 0, the replica's event loop serves
   // them.
   std::size_t http_threads = 0;
+  std::size_t hash_threads = 1;  // The most threads that hash passwords at a time.
   // The upper bound on everything that clients make the node hold, except stored data.
   std::size_t client_memory_bytes = 512 << 20;
   MemoryLimit memory_limit;  // What this process may use; it determines the defaults of the sizes.

@@ -1,7 +1,7 @@
 #include "cmd/node/options/sizing.hpp"
 
 #include "cmd/cli/flag_values.hpp"
-#include "core/kv/quota/quota.hpp"
+#include "cmd/cli/usage_error.hpp"
 #include "core/replica/writes/write_throttle.hpp"
 
 #include <fmt/core.h>
@@ -22,7 +22,7 @@ constexpr std::uint64_t store_percent = 175;
 constexpr std::uint64_t deleted_store_percent = 235;
 
 // Enough to admit 16,384 TLS connections with a client certificate and a watch each.
-constexpr std::uint64_t shared_client_memory_max = 1792 * one_mib;
+constexpr std::uint64_t default_client_memory_max = 1792 * one_mib;
 
 // Returns the size that the Raft log can reach, under sustained writes or while it is kept for a
 // follower that receives a snapshot.
@@ -43,7 +43,7 @@ std::uint64_t quota_within(const Options& options, std::uint64_t reserved, std::
 // log is counted twice, because it keeps values alive that are already compacted, and a snapshot in
 // progress copies them.
 std::uint64_t memory_quota(const Options& options) {
-  const std::uint64_t clients = guaranteed_client_memory(options);
+  const std::uint64_t clients = options.client_memory_bytes;
   const std::uint64_t writes =
       2 * log_bytes_bound(options.replica) + options.replica.pending_bytes_max;
   const std::uint64_t under_load = quota_within(options, clients + writes, store_percent);
@@ -61,11 +61,81 @@ std::uint64_t disk_capacity(std::filesystem::path path) {
   return std::filesystem::space(path, ignored).capacity;
 }
 
+// Returns the memory quota of a member with default settings, apart from the arguments.
+std::uint64_t memory_quota_with(const MemoryLimit& limit, std::uint64_t client_memory) {
+  Options options;
+  options.memory_limit = limit;
+  options.client_memory_bytes = client_memory;
+  scale_defaults_to_memory(options);
+  return memory_quota(options);
+}
+
+// Returns the smallest multiple of 64 MiB that, as the memory limit, gives a memory quota of
+// `quota`. The other limits grow with the memory, so there is no formula for the inverse.
+std::uint64_t find_sufficient_limit(const Options& options, std::uint64_t quota) {
+  constexpr std::uint64_t step = 64 * one_mib;
+  MemoryLimit limit = options.memory_limit;
+  const bool is_default = options.client_memory_bytes == default_client_memory(limit);
+  const auto clients = [&] {
+    return is_default ? default_client_memory(limit) : options.client_memory_bytes;
+  };
+  do {
+    const std::uint64_t growth = step - limit.bytes % step;
+    limit.bytes += growth;
+    limit.usable_bytes += growth;
+  } while (memory_quota_with(limit, clients()) < quota);
+  return limit.bytes;
+}
+
+// Returns the largest -client-memory below the current one that gives a memory quota of `quota`.
+std::optional<std::uint64_t> find_sufficient_client_memory(const Options& options,
+                                                           std::uint64_t quota) {
+  for (std::uint64_t bytes = (options.client_memory_bytes - 1) / one_mib * one_mib;
+       bytes >= client_memory_min;
+       bytes -= one_mib) {
+    if (memory_quota_with(options.memory_limit, bytes) >= quota) {
+      return bytes;
+    }
+  }
+  return std::nullopt;
+}
+
+// Logins can take a full store slightly beyond its quota, and the size of a machine's memory varies
+// a little between boots.
+bool would_lower_below_usage(std::uint64_t own, std::uint64_t cluster, std::uint64_t used) {
+  return own < cluster && own < used - used / 100;
+}
+
 }  // namespace
 
+std::uint64_t default_client_memory(const MemoryLimit& limit) {
+  const std::uint64_t third = limit.usable_bytes / 3 / one_mib * one_mib;
+  return std::clamp(third, client_memory_min, default_client_memory_max);
+}
+
+void check_client_memory(const Options& options) {
+  const MemoryLimit& limit = options.memory_limit;
+  const std::uint64_t most = (limit.usable_bytes - limit.usable_bytes / 10) / one_mib * one_mib;
+  const std::uint64_t allowed = std::max(most, client_memory_min);
+  if (options.client_memory_bytes > allowed) {
+    throw cli::UsageError(fmt::format(
+        "{}: {} leaves the store less than a tenth of the {} that are usable within {}; give at "
+        "most {}MiB, or give the member more memory",
+        options.name_of(Setting::client_memory),
+        cli::format_bytes(options.client_memory_bytes),
+        cli::format_bytes(limit.usable_bytes),
+        limit.source,
+        allowed / one_mib));
+  }
+}
+
+// The log belongs to the store's side, so it shrinks if the clients take more than their third.
 void scale_defaults_to_memory(Options& options) {
-  const auto scale = [&](auto& bytes, std::uint64_t divisor, std::uint64_t mib_min) {
-    const std::uint64_t mib = options.memory_limit.usable_bytes / divisor / one_mib;
+  const std::uint64_t usable = options.memory_limit.usable_bytes;
+  const std::uint64_t left = usable - std::min<std::uint64_t>(usable, options.client_memory_bytes);
+  const std::uint64_t basis = std::min(usable, left + left / 2);
+  const auto scale = [basis](auto& bytes, std::uint64_t divisor, std::uint64_t mib_min) {
+    const std::uint64_t mib = basis / divisor / one_mib;
     bytes = std::min<std::uint64_t>(bytes, std::max(mib, mib_min) * one_mib);
   };
   replica::Options& replica = options.replica;
@@ -75,35 +145,6 @@ void scale_defaults_to_memory(Options& options) {
   scale(replica.inflight_bytes_max, 64, 4);
   scale(replica.trailing_bytes_max, 128, 2);
   scale(replica.snapshot_bytes_max, 256, 1);
-  const MemoryLimit& limit = options.memory_limit;
-  options.client_memory_bytes =
-      limit.is_shared ? shared_client_memory_max : std::max(limit.bytes, client_memory_min);
-}
-
-std::uint64_t guaranteed_client_memory(const Options& options) {
-  const std::uint64_t eighth = options.memory_limit.usable_bytes / 8 / one_mib * one_mib;
-  return std::min<std::uint64_t>(options.client_memory_bytes,
-                                 std::clamp(eighth, client_memory_min, 512 * one_mib));
-}
-
-// An eighth of the unused memory is left to the page cache, the sockets and the allocator.
-std::uint64_t spare_client_memory(const Options& options, std::uint64_t store_bytes) {
-  const std::uint64_t quota = memory_quota(options);
-  const std::uint64_t unused = (quota - std::min(quota, store_bytes)) * store_percent / 100;
-  const std::uint64_t spare = (unused - unused / 8) / one_mib * one_mib;
-  return std::min(spare, options.client_memory_bytes - guaranteed_client_memory(options));
-}
-
-std::string name_client_memory_bound(const Options& options) {
-  const std::string& flag = options.name_of(Setting::client_memory);
-  const std::uint64_t wanted = options.client_memory_bytes - guaranteed_client_memory(options);
-  if (spare_client_memory(options, options.quota_bytes) == wanted) {
-    return flag;
-  }
-  if (spare_client_memory(options, 0) < wanted) {
-    return options.memory_limit.source;
-  }
-  return fmt::format("{} and {}", flag, options.memory_limit.source);
 }
 
 // History grows until it fills the quota. The bounds keep it from exhausting a small disk, or the
@@ -114,7 +155,7 @@ std::uint64_t default_quota_bytes(const Options& options) {
   return std::clamp(memory_quota(options), disk_mib * one_mib, 4096 * one_mib);
 }
 
-// A store beyond the quota still starts if it can, so that the operator can delete keys.
+// A store that has grown beyond its quota still loads, so that the operator can delete keys.
 void set_quota(Options& options, std::uint64_t bytes) {
   const std::uint64_t memory = memory_quota(options);
   const bool is_strict = options.policy.strict_quota;
@@ -135,37 +176,55 @@ std::string describe_quota(const Options& options) {
                            kv::Quota::change_cost(48, std::nullopt, false);
   return fmt::format(
       "the quota is {}, and {} ({}) has room for {} of keys and small values, or about {} versions "
-      "of Kubernetes objects",
+      "of Kubernetes objects, beside {} for clients",
       cli::format_bytes(options.configured_quota_bytes()),
       options.memory_limit.source,
       cli::format_bytes(options.memory_limit.bytes),
       cli::format_bytes(memory),
-      memory / version.memory / 1000 * 1000);
+      memory / version.memory / 1000 * 1000,
+      cli::format_bytes(options.client_memory_bytes));
 }
 
-// The other limits grow with the memory, so there is no formula for the inverse.
-std::string describe_memory_shortage(const Options& options, std::uint64_t memory_bytes) {
-  constexpr std::uint64_t step = 64 * one_mib;
-  const MemoryLimit& limit = options.memory_limit;
-  const auto room_with = [&](std::uint64_t bytes) {
-    Options larger;
-    larger.memory_limit.bytes = bytes;
-    larger.memory_limit.usable_bytes = limit.usable_bytes + bytes - limit.bytes;
-    scale_defaults_to_memory(larger);
-    return memory_quota(larger);
-  };
-  std::uint64_t needed = (limit.bytes / step + 1) * step;
-  while (room_with(needed) < std::min(memory_bytes + memory_bytes / 4, kv::quota_bytes_max)) {
-    needed += step;
+std::string describe_memory_shortage(const Options& options,
+                                     std::uint64_t memory_bytes,
+                                     std::uint64_t quota_max) {
+  const std::uint64_t quota = std::min(memory_bytes + memory_bytes / 4, quota_max);
+  std::string advice = fmt::format("give the member at least {} MiB",
+                                   find_sufficient_limit(options, quota) / one_mib);
+  if (const std::optional<std::uint64_t> clients = find_sufficient_client_memory(options, quota)) {
+    advice += fmt::format(
+        ", or set {}={}MiB", options.name_of(Setting::client_memory), *clients / one_mib);
   }
   return fmt::format(
       "the keys, small values and recent writes need {} of memory, but {} ({}) has room for "
-      "only {}; give the member at least {} MiB",
+      "only {} beside {} for clients; {}",
       cli::format_bytes(memory_bytes),
-      limit.source,
-      cli::format_bytes(limit.bytes),
+      options.memory_limit.source,
+      cli::format_bytes(options.memory_limit.bytes),
       cli::format_bytes(memory_quota(options)),
-      needed / one_mib);
+      cli::format_bytes(options.client_memory_bytes),
+      advice);
+}
+
+// The default quota depends on the memory too.
+std::optional<std::string> find_share_shortage(const Options& options,
+                                               const kv::QuotaStatus& store) {
+  if (would_lower_below_usage(
+          memory_quota(options), store.memory_limit_bytes, store.memory_bytes)) {
+    return describe_memory_shortage(options, store.memory_bytes, store.memory_limit_bytes);
+  }
+  const std::uint64_t quota = options.configured_quota_bytes();
+  if (store.is_strict || !would_lower_below_usage(quota, store.limit_bytes, store.used_bytes()) ||
+      quota != default_quota_bytes(options)) {
+    return std::nullopt;
+  }
+  return fmt::format(
+      "the store holds {}, but the default quota for this member's memory and disk is only {}; set "
+      "{}={}MiB to keep the cluster's quota",
+      cli::format_bytes(store.used_bytes()),
+      cli::format_bytes(quota),
+      options.name_of(Setting::quota_bytes),
+      (store.limit_bytes + one_mib - 1) / one_mib);
 }
 
 }  // namespace graftd::node

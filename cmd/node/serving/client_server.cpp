@@ -3,7 +3,6 @@
 #include "cmd/cli/logging/log.hpp"
 #include "cmd/node/monitoring/metrics.hpp"
 #include "cmd/node/monitoring/request_log.hpp"
-#include "cmd/node/options/sizing.hpp"
 #include "core/duration.hpp"
 #include "core/ensure.hpp"
 #include "net/encoding/json_size.hpp"
@@ -115,7 +114,8 @@ auth::AccessPolicy access_policy_of(const Options& options) {
           .certificates_name_users =
               options.policy.access.certificates_always_name_users || options.client_cert_auth,
           .login_ttl = options.login_ttl,
-          .bcrypt_cost = options.bcrypt_cost};
+          .bcrypt_cost = options.bcrypt_cost,
+          .hash_threads = options.hash_threads};
 }
 
 std::shared_ptr<net::ClientBudget> make_client_budget(const Options& options,
@@ -194,7 +194,7 @@ http::Response render_for_connection(net::ClientAccount& account,
     response.next_chunk =
         [next_chunk = std::move(response.next_chunk),
          charge = std::make_shared<net::Charge>(account.charge(
-             net::Resource::memory, get->value.size()))](http::ChunkWriter write_chunk) {
+             net::MemoryUse::response, get->value.size()))](http::ChunkWriter write_chunk) {
           next_chunk(std::move(write_chunk));
         };
   }
@@ -236,8 +236,8 @@ net::ClientBudgetOptions make_budget_options(const Options& options) {
        2048,
        options.open_files_max / 3});
   net::ClientBudgetOptions budget = service::client_port_budget(
-      options.replica, guaranteed_client_memory(options), options.open_files_max - value_files);
-  budget.flag = name_client_memory_bound(options);
+      options.replica, options.client_memory_bytes, options.open_files_max - value_files);
+  budget.flag = options.name_of(Setting::client_memory);
   return budget;
 }
 

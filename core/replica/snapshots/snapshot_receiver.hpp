@@ -66,10 +66,6 @@ class SnapshotReceiver {
            (incoming_->metadata || incoming_->accepted_chunks > incoming_->durable_chunks);
   }
 
-  // Returns about the memory that the chunks so far will take once they are loaded; see
-  // kv::Cost::memory.
-  std::uint64_t memory_bytes() const { return incoming_ ? incoming_->memory_bytes : 0; }
-
  private:
   // A snapshot that is being received.
   struct IncomingSnapshot {

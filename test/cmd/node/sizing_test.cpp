@@ -1,5 +1,6 @@
 #include "cmd/node/options/sizing.hpp"
 
+#include "cmd/cli/usage_error.hpp"
 #include "core/kv/quota/quota.hpp"
 
 #include <doctest/doctest.h>
@@ -28,9 +29,12 @@ struct FakeRoot {
       std::filesystem::temp_directory_path() / ("graftd-cgroup-" + std::to_string(getpid()));
 };
 
-Options options_for_memory(std::uint64_t usable_bytes) {
+Options options_for_memory(std::uint64_t usable_bytes, std::uint64_t client_memory = 0) {
   Options options;
   options.memory_limit = {"the limit", usable_bytes, usable_bytes};
+  options.client_memory_bytes =
+      client_memory != 0 ? client_memory : default_client_memory(options.memory_limit);
+  check_client_memory(options);
   scale_defaults_to_memory(options);
   set_quota(options, default_quota_bytes(options));
   return options;
@@ -59,44 +63,76 @@ TEST_CASE_FIXTURE(FakeRoot, "the cgroup v1 limit includes ancestors that are not
   CHECK(read_cgroup_memory_limit(root) == 7000);
 }
 
-TEST_CASE("the store, the log and the clients fit at every size of the store") {
+TEST_CASE_FIXTURE(FakeRoot, "the CPU limit of a cgroup is rounded up to cores") {
+  write("/proc/self/mountinfo", "30 1 0:26 / /sys/fs/cgroup rw shared:4 - cgroup2 cgroup2 rw");
+  write("/proc/self/cgroup", "0::/pods/one");
+  write("/sys/fs/cgroup/pods/one/cpu.max", "max 100000");
+  CHECK(!read_cgroup_cpu_limit(root));
+  write("/sys/fs/cgroup/pods/cpu.max", "250000 100000");
+  CHECK(read_cgroup_cpu_limit(root) == 3);
+  write("/proc/self/mountinfo", "31 1 0:27 / /v1 rw - cgroup cgroup rw,cpu,cpuacct");
+  write("/proc/self/cgroup", "5:cpu,cpuacct:/a");
+  write("/v1/cpu.cfs_quota_us", "-1");
+  write("/v1/cpu.cfs_period_us", "100000");
+  CHECK(!read_cgroup_cpu_limit(root));
+  write("/v1/a/cpu.cfs_quota_us", "10000");
+  write("/v1/a/cpu.cfs_period_us", "100000");
+  CHECK(read_cgroup_cpu_limit(root) == 1);
+}
+
+TEST_CASE("a full store, the log and the clients fit, wherever the line is") {
   for (const std::uint64_t mebibytes : {200U, 330U, 1000U, 4000U, 64'000U}) {
-    const Options options = options_for_memory(mebibytes << 20);
-    for (std::uint64_t percent = 0; percent <= 125; percent += 25) {
-      const std::uint64_t store = options.quota_bytes * percent / 100;
-      const std::uint64_t clients =
-          guaranteed_client_memory(options) + spare_client_memory(options, store);
-      CHECK(store * 14 / 10 + clients * 8 / 7 + options.replica.follower_log_bytes_max() <=
+    for (const std::uint64_t percent : {0U, 20U, 50U, 70U}) {
+      const Options options = options_for_memory(mebibytes << 20, mebibytes * percent / 100 << 20);
+      CHECK(options.quota_bytes * 175 / 100 + options.client_memory_bytes +
+                options.replica.follower_log_bytes_max() <=
             mebibytes << 20);
     }
   }
 }
 
-TEST_CASE("clients get what the store leaves free, up to -client-memory") {
-  Options options = options_for_memory(480 << 20);
-  CHECK(guaranteed_client_memory(options) == 60 << 20);
-  CHECK(spare_client_memory(options, 0) > 260 << 20);
-  CHECK(spare_client_memory(options, options.quota_bytes) == 0);
-  CHECK(name_client_memory_bound(options) == "the limit");
-  const std::uint64_t quota = options.quota_bytes;
-  options.client_memory_bytes = 100 << 20;
-  set_quota(options, kv::quota_bytes_max);
-  CHECK(options.quota_bytes == quota);
-  CHECK(spare_client_memory(options, 0) == 40 << 20);
-}
-
-TEST_CASE("without a memory limit, clients leave the machine to its other tenants") {
-  Options options = options_for_memory(std::uint64_t{17} << 30);
-  options.memory_limit.is_shared = true;
-  scale_defaults_to_memory(options);
-  CHECK(guaranteed_client_memory(options) + spare_client_memory(options, 0) == 1792 << 20);
+TEST_CASE("clients get a third of the usable memory, and the store the rest") {
+  const Options options = options_for_memory(480 << 20);
+  CHECK(options.client_memory_bytes == 160 << 20);
+  CHECK(options.quota_bytes == 119 << 20);
+  CHECK(options_for_memory(480 << 20, 60 << 20).quota_bytes == 177 << 20);
+  CHECK(options_for_memory(480 << 20, 432 << 20).quota_bytes < 20 << 20);
+  CHECK_THROWS_WITH_AS(options_for_memory(480 << 20, 433 << 20),
+                       doctest::Contains("at most 432MiB"),
+                       cli::UsageError);
 }
 
 TEST_CASE("a large machine keeps the usual defaults") {
   const Options options = options_for_memory(std::uint64_t{17} << 30);
   CHECK(options.quota_bytes == std::uint64_t{4} << 30);
-  CHECK(guaranteed_client_memory(options) == Options().client_memory_bytes);
+  CHECK(options.client_memory_bytes == 1792 << 20);
   CHECK(options.replica.unsaved_bytes_max == Options().replica.unsaved_bytes_max);
+}
+
+TEST_CASE("a member is too small only if it would lower the quota below what the store holds") {
+  const Options options = options_for_memory(480 << 20);
+  const auto shortage = [&](std::uint64_t used, std::uint64_t quota) {
+    return find_share_shortage(options,
+                               {.memory_limit_bytes = quota << 20, .memory_bytes = used << 20})
+        .value_or("");
+  };
+  CHECK(shortage(120, 177).empty());
+  CHECK(shortage(150, 119).empty());
+  CHECK(shortage(150, 100).empty());
+  CHECK(shortage(130, 177).ends_with("or set -client-memory=85MiB"));
+  CHECK(options_for_memory(480 << 20, 85 << 20).quota_bytes > 160 << 20);
+  CHECK(shortage(200, 177).ends_with("or set -client-memory=60MiB"));
+  CHECK(shortage(300, 400).ends_with(" MiB"));
+}
+
+TEST_CASE("a default quota that has shrunk with the memory is not imposed on a larger store") {
+  Options options = options_for_memory(std::uint64_t{7} << 30);
+  const kv::QuotaStatus store{.limit_bytes = std::uint64_t{4} << 30,
+                              .live_bytes = std::uint64_t{3} << 30};
+  CHECK(find_share_shortage(options, store).value_or("").find("-quota-bytes=4096MiB") !=
+        std::string::npos);
+  set_quota(options, 1 << 30);
+  CHECK(!find_share_shortage(options, store));
 }
 
 TEST_CASE("the memory limit that the error names has room for the store, but not twice") {

@@ -6,7 +6,7 @@ import json
 import re
 import socket
 import unittest
-from concurrent.futures import ThreadPoolExecutor, wait
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
@@ -224,21 +224,16 @@ class LargeRevisions(unittest.TestCase):
         self.delete((b"k/", b"k0"))
         self.assert_events(self.events_of(stream), keys)
 
-    def test_a_much_larger_watcher_that_reads_slowly_gives_way(self):
+    def test_a_much_larger_watcher_that_stalls_gives_way(self):
         keys = self.fill(25, lambda _: "v" * 900_000, step=1)
-        slow = self.watch(field(PREV_KV, 1))
+        self.watch(field(PREV_KV, 1))
         revision = self.node.status()["revision"] + 1
         self.delete((b"k/", b"k0"))
         wait_until("the large response", lambda: client_memory(self.node) > 20 << 20)
         stream = self.stack.enter_context(WatchStream(self.node))
         stream.create([field(KEY, b"k/") + field(RANGE_END, keys[8].encode()) + field(START_REVISION, revision)
                        + field(PREV_KV, 1)])
-        with ThreadPoolExecutor(1) as pool:
-            events = pool.submit(self.events_of, stream)
-            with contextlib.suppress(OSError):  # The slow watcher is disconnected.
-                while wait([events], timeout=0.3).not_done:
-                    slow.run(slow.connection.exchange())
-            self.assert_events(events.result(), keys[:8])
+        self.assert_events(self.events_of(stream), keys[:8])
 
     def test_a_watch_that_can_never_fit_is_canceled_and_logged_but_works_with_fragments(self):
         keys = self.fill(5000, lambda _: "v" * 7000, step=100)

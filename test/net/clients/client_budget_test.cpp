@@ -17,6 +17,17 @@ struct SmallBudget {
     std::shared_ptr<ClientAccount> account;
     std::vector<Charge> charges{};
     int evictions = 0;
+    Turn turn{};
+
+    void hold(MemoryUse use, std::size_t bytes) { charges.push_back(account->charge(use, bytes)); }
+
+    bool reserve(MemoryUse use, std::size_t bytes) {
+      charges.push_back(account->try_reserve(use, bytes, turn));
+      if (charges.back()) {
+        turn.reset();
+      }
+      return static_cast<bool>(charges.back());
+    }
 
     bool take(Resource resource, std::size_t amount = 1) {
       charges.push_back(account->try_charge(resource, amount));
@@ -40,6 +51,7 @@ struct SmallBudget {
     options.logger = [this](const std::string& message) { log.push_back(message); };
     options.idle_eviction_after = {};
     options.flag = "-client-memory";
+    options.now = [this] { return now; };
     budget = std::make_shared<ClientBudget>(options);
   }
 
@@ -55,6 +67,7 @@ struct SmallBudget {
   }
 
   bool requires_credentials = true;
+  std::chrono::steady_clock::time_point now{};
   std::vector<std::string> log;
   std::shared_ptr<ClientBudget> budget;
   std::deque<Client> clients;
@@ -75,58 +88,113 @@ TEST_CASE_FIXTURE(SmallBudget, "a charge counts until it is released, also after
   CHECK(budget->stats().used.memory == 0);
 }
 
-TEST_CASE_FIXTURE(SmallBudget, "spare memory raises the limits of authenticated clients only") {
-  budget->set_spare_memory(64 * mib);
-  Client& client = connect("alice");
-  CHECK(client.take_all(Resource::watches) == 800);
-  CHECK(client.take_all(Resource::requests) == 160);
-  CHECK(client.account->shares().watch_response_bytes ==
-        2 * ConnectionShares().watch_response_bytes);
-  CHECK(client.take(Resource::memory, 100 * mib));
-  CHECK(!connect("").take(Resource::memory, 5 * mib));
-  budget->set_spare_memory(40 * mib);
-  CHECK(client.evictions == 0);
-  budget->set_spare_memory(0);
-  CHECK(client.evictions == 1);
-}
-
-TEST_CASE("a crowd keeps its watches against newcomers, and gives way to the store") {
+TEST_CASE("a crowd keeps its watches against newcomers, and leaves room for requests") {
   SmallBudget crowd(10'000);
-  crowd.budget->set_spare_memory(64 * mib);
   std::vector<const SmallBudget::Client*> watchers;
   for (int i = 0; i < 1500; ++i) {
+    crowd.now += std::chrono::milliseconds(10);
     SmallBudget::Client& client = crowd.connect("agent", "host" + std::to_string(i));
-    client.charges.push_back(client.account->charge(Resource::memory, mib / 8));
+    client.hold(MemoryUse::standing, mib / 8);
     if (client.account->try_charge(Resource::watches)) {
       watchers.push_back(&client);
+    } else {
+      client.account->set_idle(true);
     }
   }
-  const auto connected = [&] {
-    return std::ranges::count(watchers, 0, &SmallBudget::Client::evictions);
-  };
-  CHECK(connected() == std::ssize(watchers));
-  CHECK(watchers.size() / 8 == crowd.budget->admission_limit() / mib);
-  CHECK(crowd.connect("agent").take(Resource::requests));
+  CHECK(std::ranges::count(watchers, 0, &SmallBudget::Client::evictions) == std::ssize(watchers));
+  CHECK(watchers.size() / 8 == crowd.budget->watch_memory_max() / mib);
+  SmallBudget::Client& writer = crowd.connect("agent");
+  CHECK(writer.take(Resource::requests));
+  CHECK(writer.take(Resource::memory, 2 * mib));
+  CHECK(writer.reserve(MemoryUse::request, 9 * mib));
+  CHECK(writer.reserve(MemoryUse::response, 4 * mib));
+  CHECK(std::ranges::count(watchers, 0, &SmallBudget::Client::evictions) == std::ssize(watchers));
   CHECK(crowd.connect("root").take(Resource::watches));
-  CHECK(crowd.connect("alice").take(Resource::watches));
-  crowd.budget->set_spare_memory(0);
-  CHECK(connected() > 45 * 8);
-  CHECK(crowd.connect("agent").take(Resource::memory, 4 * mib));
 }
 
-TEST_CASE("connections with many watches leave room for large requests as the store grows") {
-  SmallBudget crowd(10'000, 100'000);
-  crowd.budget->set_spare_memory(32 * mib);
-  for (int i = 0; i < 160; ++i) {
-    SmallBudget::Client& client = crowd.connect("agent");
-    REQUIRE(client.take(Resource::watches, 500));
-    REQUIRE(client.take(Resource::memory, 360 << 10));
+TEST_CASE_FIXTURE(SmallBudget, "a burst of requests and responses refuses no watch") {
+  connect("alice").hold(MemoryUse::response, 50 * mib);
+  CHECK(connect("alice").take(Resource::watches));
+}
+
+TEST_CASE_FIXTURE(SmallBudget, "another user gets a watch beside a crowd, and then displaces it") {
+  Client& crowd = connect("agent");
+  crowd.hold(MemoryUse::standing, 49 * mib);
+  Client& other = connect("alice");
+  CHECK_FALSE(crowd.take(Resource::watches));
+  CHECK(other.take(Resource::watches));
+  CHECK(crowd.evictions == 0);
+  other.hold(MemoryUse::standing, 3 * mib);
+  CHECK(other.take(Resource::watches));
+  CHECK(crowd.evictions == 1);
+}
+
+TEST_CASE_FIXTURE(SmallBudget, "the oldest request runs although waiting input fills the memory") {
+  for (int i = 0; i < 15; ++i) {
+    REQUIRE(connect("alice").take(Resource::memory, 7 * mib / 2));
   }
-  SmallBudget::Client& reader = crowd.connect("agent");
-  for (std::size_t spare = 32; spare > 0; --spare) {
-    crowd.budget->set_spare_memory(spare * mib);
-    CHECK(reader.account->has_room_for(4 * mib));
+  REQUIRE(clients[0].reserve(MemoryUse::request, 9 * mib));
+  CHECK_FALSE(clients[1].reserve(MemoryUse::request, 9 * mib));
+  CHECK_FALSE(clients[2].reserve(MemoryUse::request, mib));
+  CHECK(clients[0].reserve(MemoryUse::response, 2 * mib));
+  clients[0].charges.resize(1);
+  CHECK_FALSE(clients[2].reserve(MemoryUse::request, mib));
+  CHECK(clients[1].reserve(MemoryUse::request, 9 * mib));
+  CHECK(budget->stats().evictions.memory == 0);
+}
+
+TEST_CASE_FIXTURE(SmallBudget, "a request that has left or no longer asks delays nobody") {
+  for (int i = 0; i < 15; ++i) {
+    REQUIRE(connect("alice").take(Resource::memory, 7 * mib / 2));
   }
+  REQUIRE(clients[0].reserve(MemoryUse::request, 3 * mib));
+  REQUIRE_FALSE(clients[1].reserve(MemoryUse::request, 3 * mib));
+  clients[0].charges.resize(1);
+  REQUIRE_FALSE(clients[2].reserve(MemoryUse::request, 3 * mib));
+  SUBCASE("left") { clients[1].turn.reset(); }
+  SUBCASE("no longer asks") { now += 2 * WaitingLine::absence_max; }
+  CHECK(clients[2].reserve(MemoryUse::request, 3 * mib));
+}
+
+TEST_CASE_FIXTURE(SmallBudget,
+                  "the slow uploads of one user do not delay a user with more memory") {
+  Client& apiserver = connect("apiserver");
+  apiserver.hold(MemoryUse::standing, 30 * mib);
+  Client& slow = connect("slow");
+  slow.hold(MemoryUse::request, 16 * mib);
+  CHECK(apiserver.reserve(MemoryUse::request, 3 * mib));
+}
+
+TEST_CASE_FIXTURE(SmallBudget, "only another user's wait evicts the largest consumer") {
+  Client& hog = connect("hog");
+  Client& sibling = connect("hog", "10.0.0.2");
+  Client& other = connect("other");
+  hog.hold(MemoryUse::response, 56 * mib);
+  CHECK_FALSE(sibling.reserve(MemoryUse::response, 4 * mib));
+  now += std::chrono::seconds(10);
+  CHECK_FALSE(sibling.reserve(MemoryUse::response, 4 * mib));
+  CHECK_FALSE(other.reserve(MemoryUse::response, 4 * mib));
+  CHECK(hog.account->holds_up_others());
+  CHECK_FALSE(other.account->holds_up_others());
+  CHECK(hog.evictions == 0);
+  now += std::chrono::seconds(2);
+  CHECK(other.reserve(MemoryUse::response, 4 * mib));
+  CHECK(hog.evictions == 1);
+}
+
+TEST_CASE_FIXTURE(SmallBudget, "anonymous connections use free memory, and give way first") {
+  Client& user = connect("alice");
+  for (int i = 0; i < 3; ++i) {
+    now += std::chrono::seconds(1);
+    connect("").hold(MemoryUse::standing, i < 2 ? 30 * mib : 3 * mib);
+  }
+  CHECK(budget->stats().evictions.memory == 0);
+  CHECK(user.take(Resource::watches));
+  CHECK(user.reserve(MemoryUse::response, 50 * mib));
+  CHECK(budget->stats().anonymous_used.memory == 3 * mib);
+  user.hold(MemoryUse::response, 14 * mib);
+  CHECK(clients.back().evictions == 0);
+  CHECK(user.evictions == 0);
 }
 
 TEST_CASE_FIXTURE(SmallBudget, "without contention one client may use the whole limit") {
@@ -174,38 +242,31 @@ TEST_CASE_FIXTURE(SmallBudget,
   CHECK(budget->stats().evictions.memory == 1);
 }
 
-TEST_CASE_FIXTURE(SmallBudget, "at the memory limit the next caller is served") {
-  requires_credentials = false;
-  Client& hog = connect("");
+TEST_CASE_FIXTURE(SmallBudget, "at the memory limit another user is served") {
+  Client& hog = connect("hog");
   hog.charges.push_back(hog.account->charge(Resource::memory, 64 * mib));
   CHECK_FALSE(hog.take(Resource::memory, 1));
-  CHECK(connect("").take(Resource::memory, mib));
+  CHECK(connect("other").take(Resource::memory, mib));
   CHECK(hog.evictions == 1);
 }
 
 TEST_CASE_FIXTURE(SmallBudget, "others do not pay for a consumer that has already disconnected") {
+  Client& other = connect("other");
   Client& gone = connect("gone");
   gone.charges.push_back(gone.account->charge(Resource::memory, 63 * mib));
   gone.account->close();
-  Client& other = connect("other");
   other.charges.push_back(other.account->charge(Resource::memory, 2 * mib));
   CHECK(other.evictions == 0);
 }
 
-TEST_CASE_FIXTURE(SmallBudget, "the largest consumer is throttled, but not stopped for good") {
-  Client& hog = connect("hog");
-  Client& other = connect("other");
-  REQUIRE(other.take(Resource::memory, mib));
-  REQUIRE(hog.take(Resource::memory, 40 * mib));
-  CHECK_FALSE(hog.account->is_throttled());
-  REQUIRE(hog.take(Resource::memory, 10 * mib));
-  CHECK(hog.account->is_throttled());
-  CHECK_FALSE(other.account->is_throttled());
-  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(10);
-  while (hog.account->is_throttled()) {
-    REQUIRE(std::chrono::steady_clock::now() < deadline);
-    std::this_thread::sleep_for(ClientAccount::throttle_interval);
-  }
+TEST_CASE_FIXTURE(SmallBudget, "small calls are served after the largest consumer is refused") {
+  Client& hog = connect("alice");
+  hog.charges.push_back(hog.account->charge(Resource::memory, 55 * mib));
+  Client& other = connect("alice");
+  CHECK_FALSE(hog.account->can_allocate(1024));
+  CHECK(other.account->can_allocate(1024));
+  CHECK_FALSE(other.account->can_allocate(64 << 10));
+  CHECK(hog.evictions == 0);
 }
 
 TEST_CASE_FIXTURE(SmallBudget, "shared output counts once, and its holders are evicted for it") {
@@ -230,6 +291,7 @@ TEST_CASE_FIXTURE(SmallBudget, "anonymous connections replace only each other, o
   Client& elsewhere = connect("", "10.0.0.2");
   Client& oldest = connect("");
   for (int i = 0; i < 50; ++i) {
+    now += std::chrono::milliseconds(1);
     REQUIRE(connect("").account != nullptr);
   }
   CHECK(oldest.evictions == 1);
@@ -248,7 +310,7 @@ TEST_CASE_FIXTURE(SmallBudget, "one user cannot take all connections") {
   CHECK(connect("hog").evictions == 0);
   CHECK(clients[3].evictions == 1);
   CHECK(connect("other").evictions == 0);
-  CHECK(connect("hog", "10.0.0.2").evictions == 0);
+  CHECK(connect("hog", "10.0.0.2").evictions == 1);
   CHECK(clients[0].evictions == 0);
 }
 
@@ -261,6 +323,17 @@ TEST_CASE_FIXTURE(SmallBudget, "an administrator gets in when all users hold equ
   CHECK(budget->stats().evictions.connections == 2);
 }
 
+TEST_CASE_FIXTURE(SmallBudget, "neither a probe nor an administrator's fleet displaces a watcher") {
+  for (int i = 0; i < 16; ++i) {
+    connect("root");
+  }
+  CHECK(connect("root").evictions == 1);
+  const auto probe = budget->open_anonymous_account("10.0.0.2:1", [](Resource) {});
+  probe->identify("", Trust::user);
+  CHECK_FALSE(probe->is_evicted());
+  CHECK(budget->stats().evictions.connections == 1);
+}
+
 TEST_CASE_FIXTURE(SmallBudget, "an address is an IPv4 address or an IPv6 /64") {
   CHECK(connect("", "[2001:db8:0:1:aaaa:b:c:d]").account->address() == "2001:db8:0:1::/64");
   CHECK(connect("", "10.1.2.3").account->address() == "10.1.2.3");
@@ -269,7 +342,6 @@ TEST_CASE_FIXTURE(SmallBudget, "an address is an IPv4 address or an IPv6 /64") {
 TEST_CASE("the sums return to zero after threads have charged, moved and evicted accounts") {
   ClientBudgetOptions options;
   options.limits.memory = 7 * mib;
-  options.limits.streams = options.limits.watches = 3584;
   options.anonymous_limits.memory = mib;
   options.requires_credentials = [] { return true; };
   const auto budget = std::make_shared<ClientBudget>(options);

@@ -4,6 +4,7 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <atomic>
 #include <memory>
 #include <string>
@@ -236,7 +237,7 @@ TEST_CASE("invalid HTTP/2 closes its own connection and no other") {
 }
 
 TEST_CASE("a queued call that is canceled leaves the queue, and the next call starts") {
-  GrpcServer server({}, {.connection_shares = {.unsent_bytes = 1}});
+  GrpcServer server({.unsent_bytes_max = 1});
   GrpcClient client(server.port());
   client.call("/large", frame_message("x"));
   const std::int32_t canceled = client.call("/echo", frame_message("never"));
@@ -251,7 +252,7 @@ TEST_CASE("a queued call that is canceled leaves the queue, and the next call st
 }
 
 TEST_CASE("a client that does not read its responses gets backpressure") {
-  GrpcServer server({}, {.connection_shares = {.unsent_bytes = 3'000'000}});
+  GrpcServer server({.unsent_bytes_max = 3'000'000});
   GrpcClient client(server.port());
   REQUIRE(client.await(client.call("/echo", frame_message("how many?"))));
   const std::int32_t first = client.call("/large", frame_message("x"));
@@ -295,7 +296,9 @@ TEST_CASE("a call that accepts no messages gets no credit and does not block oth
 }
 
 TEST_CASE("large messages beyond the reservation limit wait for their turn") {
-  GrpcServer server({}, {.connection_shares = {.reserved_bytes = 200'000}});
+  net::ClientBudgetOptions budget;
+  budget.limits.memory = 4 << 20;
+  GrpcServer server({}, budget);
   GrpcClient client(server.port());
   const std::string large = frame_message(std::string(150'000, 'b'));
   std::vector<std::int32_t> calls;
@@ -306,6 +309,43 @@ TEST_CASE("large messages beyond the reservation limit wait for their turn") {
     REQUIRE(client.await(call));
     CHECK(client.result(call).body == large);
   }
+}
+
+TEST_CASE("a call whose first window does not fit is refused, and the others are served") {
+  net::ClientBudgetOptions budget;
+  budget.limits.memory = 8 << 20;
+  GrpcServer server({}, budget);
+  GrpcClient client(server.port());
+  const std::string large = frame_message(std::string(100'000, 'b'));
+  for (int call = 0; call < 3; ++call) {  // They keep their reservations, so the others wait.
+    client.call("/slow", large);
+  }
+  for (std::size_t started = 0; started < 3;) {
+    REQUIRE(client.await(client.call("/echo", frame_message("x"))));
+    server.http.run_on_loop([&] { started = server.slow_work.size(); });
+  }
+  std::vector<std::int32_t> calls;
+  for (int call = 0; call < 200; ++call) {
+    calls.push_back(client.call("/echo", large));
+  }
+  const auto is_refused = [&](std::int32_t call) {
+    return contains(client.result(call).headers, "grpc-status: 8");
+  };
+  while (std::ranges::none_of(calls, is_refused)) {
+    REQUIRE(client.send());
+    REQUIRE(client.receive());
+  }
+  for (const std::int32_t slow : {1, 3, 5}) {
+    client.cancel(slow);
+  }
+  server.http.run_on_loop([&] { server.slow_work.clear(); });
+  std::size_t served = 0;
+  for (const std::int32_t call : calls) {
+    REQUIRE(client.await(call));
+    served += client.result(call).body == large ? 1U : 0U;
+  }
+  CHECK(served > 50);
+  CHECK(server.budget->stats().evictions.memory == 0);
 }
 
 TEST_CASE("canceled calls count until their work ends, and further calls wait") {
@@ -471,4 +511,15 @@ TEST_CASE("the streams and the connection of an anonymous client time out" *
   CHECK(contains(client.result(quiet).headers, "took too long"));
   CHECK(server.http.eventually(
       [&] { return server.budget->stats().anonymous_used.connections == 0; }));
+}
+
+TEST_CASE("an anonymous call that waits for the server does not time out" *
+          doctest::test_suite("timing")) {
+  GrpcServer server({.check_interval = short_timeout / 5, .anonymous_timeout = 5 * short_timeout},
+                    requiring_credentials());
+  GrpcClient client(server.port());
+  const std::int32_t login = client.call("/slow", frame_message("password"));
+  REQUIRE(client.await(client.call("/echoes", "", false)));
+  REQUIRE(client.await(client.call("/echo", frame_message("x"))));
+  CHECK_FALSE(client.result(login).closed);
 }

@@ -67,7 +67,7 @@ TEST_CASE("small requests are served while stalled uploads use the whole memory 
   established.send(ordinary_get);
   CHECK(status_of(established.read_response()) == 200);
   CHECK(status_of(send_and_receive(server, health_check)) == 200);
-  // New clients take turns, so this one is refused until another has had its place for a moment.
+  // A new client is refused until the connections of the refused uploads have closed.
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(5);
   while (status_of(send_and_receive(server, ordinary_get)) != 200) {
     REQUIRE(std::chrono::steady_clock::now() < deadline);

@@ -14,11 +14,10 @@ TEST_CASE("the budget with its reserve stays below the replica's limits") {
   CHECK(budget.limits.request_bytes == (48 << 20) + 1);
 }
 
-TEST_CASE("the shares of a connection shrink with the memory for clients") {
-  const net::ConnectionShares small = budget_for_memory(32 << 20).connection_shares;
-  CHECK(small.unsent_bytes == (28 << 20) / 8);
-  CHECK(small.reserved_bytes == (28 << 20) / 8);
-  CHECK(budget_for_memory(512 << 20).connection_shares == net::ConnectionShares{});
+TEST_CASE("the anonymous reserve is a part of the memory for clients") {
+  const net::ClientBudgetOptions budget = budget_for_memory(32 << 20);
+  CHECK(budget.limits.memory == 28 << 20);
+  CHECK(budget.anonymous_limits.memory == 4 << 20);
 }
 
 TEST_CASE("the lanes grow with the replica's limits, and never shrink") {

@@ -182,8 +182,7 @@ TEST_CASE_FIXTURE(SchedulerFixture, "reads wait for the responses of other clien
   std::vector<net::Charge> unsent(100);
   for (net::Charge& charge : unsent) {
     const Account other = connect("ann");
-    charge = other->charge(net::Resource::memory, other->budget().limits().memory / 800 * 7);
-    other->set_unsent_bytes(charge.amount());
+    charge = other->charge(net::MemoryUse::response, other->budget().options().limits.memory / 125);
   }
   read(connect("ann"), "large");
   read(connect("ann"), "large page", auth::RequestPurpose::next_page);
@@ -194,10 +193,13 @@ TEST_CASE_FIXTURE(SchedulerFixture, "reads wait for the responses of other clien
   CHECK(started == std::vector<std::string>{"large sort", "large page", "large"});
 }
 
-TEST_CASE_FIXTURE(SchedulerFixture, "reads run one at a time if waiting would release no memory") {
+TEST_CASE_FIXTURE(SchedulerFixture,
+                  "reads have a guaranteed share if waiting would release no memory") {
   const Account ann = connect("ann");
   const net::Charge parsed_requests =
-      ann->charge(net::Resource::memory, ann->budget().limits().memory / 32 * 31);
+      ann->charge(net::Resource::memory, ann->budget().options().limits.memory / 10 * 9);
+  const net::Charge unsent =
+      ann->charge(net::MemoryUse::response, ann->budget().guaranteed_bytes());
   read(ann, "large first");
   read(ann, "large second");
   CHECK(started == std::vector<std::string>{"large first"});
@@ -267,8 +269,7 @@ TEST_CASE_FIXTURE(SchedulerFixture, "the event loop runs between a large respons
 TEST_CASE_FIXTURE(SchedulerFixture, "a client that does not read its responses has to wait") {
   const Account ann = connect("ann");
   net::Charge unread =
-      ann->charge(net::Resource::memory, ann->budget().options().limits.memory / 8 * 7);
-  ann->set_unsent_bytes(unread.amount());
+      ann->charge(net::MemoryUse::response, ann->budget().options().limits.memory / 8 * 7);
   read(ann, "large of ann");
   read(connect("bob"), "large of bob");
   loop.run_one();
