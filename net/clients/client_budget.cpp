@@ -337,7 +337,24 @@ bool ClientAccount::can_allocate(std::size_t bytes) {
 
 Charge ClientAccount::try_reserve(MemoryUse use, std::size_t bytes, Turn& turn) {
   ensure(use != MemoryUse::standing, "only memory that is released by itself is waited for");
-  return budget_->reserve(*this, use, bytes, turn) ? charge(use, bytes) : Charge();
+  if (!budget_->reserve(*this, use, bytes, turn)) {
+    return {};
+  }
+  budget_->enforce_memory_limit();
+  return {shared_from_this(), counter_of(use), bytes};
+}
+
+bool ClientAccount::can_keep_stream() {
+  if (budget_->has_standing_room(watch_percent) ||
+      read(counter_of(MemoryUse::standing)) <= modest_amounts.memory) {
+    return true;
+  }
+  const std::lock_guard lock(budget_->mutex_);
+  if (budget_->admit_standing(*this, watch_percent)) {
+    return true;
+  }
+  budget_->record_refusal(*this, Resource::memory);
+  return false;
 }
 
 // An operation of three fields and seven bytes exists as a message, in two copies of the request,
@@ -361,13 +378,13 @@ std::string ClientAccount::user() const {
 
 bool ClientAccount::has_requests() const { return read(counter_of(Resource::requests)) > 0; }
 
-// A large watch response does not join the waiters, but needs much free memory.
+// The watches that wait to assemble a large revision are not among the waiters.
 bool ClientAccount::holds_up_others() const {
-  const std::size_t work = held(work_measure);
-  if (budget_->waiters_[0].exist || budget_->waiters_[1].exist) {
-    return work > small_request_bytes_max;
-  }
-  return work > modest_amounts.memory && !budget_->fits(0, watch_percent);
+  const std::size_t requests = read(counter_of(MemoryUse::request));
+  const std::size_t responses = read(counter_of(MemoryUse::response)) + read(shared_counter);
+  return (requests > 0 && budget_->waiters_for(MemoryUse::request).exist) ||
+         (responses > small_request_bytes_max && budget_->waiters_for(MemoryUse::response).exist) ||
+         (requests + responses > modest_amounts.memory && !budget_->fits(0, watch_percent));
 }
 
 // If the socket has just been closed and its descriptor reused, either result is harmless.
@@ -544,6 +561,17 @@ bool ClientBudget::fits(std::size_t bytes, std::size_t percent) const {
   return used(authenticated_sum, Resource::memory) + bytes <= percent_of_memory(percent);
 }
 
+// What only the guarantee has allowed must not cause refusals.
+bool ClientBudget::fits_last_line(std::size_t bytes) const {
+  return used(authenticated_sum, Resource::memory) + bytes <=
+         percent_of_memory(small_percent) + overdraft();
+}
+
+std::size_t ClientBudget::overdraft() const {
+  return std::min(waiters_[0].overdraft.load(), in_progress(MemoryUse::request)) +
+         std::min(waiters_[1].overdraft.load(), in_progress(MemoryUse::response));
+}
+
 bool ClientBudget::has_standing_room(std::size_t percent) const {
   return used(authenticated_sum, counter_of(MemoryUse::standing)) <= percent_of_memory(percent);
 }
@@ -604,11 +632,11 @@ bool ClientBudget::admit_to_memory(ClientAccount& account, std::size_t bytes) {
   }
   const Rival rival = find_rival(account, memory_counter, std::max(bytes, guaranteed_bytes()));
   if (rival == Rival::other_user) {
-    return fits(bytes, small_percent) || make_room(account, bytes);
+    return fits_last_line(bytes) || make_room(account, bytes);
   }
   const bool is_modest = account.held(memory_counter) <= modest_amounts.memory;
   return bytes <= small_request_bytes_max && (is_modest || rival == Rival::same_user) &&
-         fits(bytes, small_percent);
+         fits_last_line(bytes);
 }
 
 bool ClientBudget::make_room(const ClientAccount& account, std::size_t bytes) {
@@ -713,15 +741,24 @@ bool ClientBudget::replace_idle_connection(const ClientAccount& account, Resourc
 
 // ---- Waiting ----
 
+// Under contention, the memory is counted before the unlock, so that a guarantee is used only once.
 bool ClientBudget::reserve(ClientAccount& account, MemoryUse use, std::size_t bytes, Turn& turn) {
-  Waiters& waiters = waiters_for(use);
   if (account.is_evicted_) {
     return false;
   }
-  if (account.trust_ == Trust::anonymous || (!waiters.exist && is_plentiful(use, bytes))) {
-    return true;
+  std::unique_lock lock(mutex_, std::defer_lock);
+  if (account.trust_ != Trust::anonymous && (waiters_for(use).exist || !is_plentiful(use, bytes))) {
+    lock.lock();
+    if (!take_turn(account, use, bytes, turn)) {
+      return false;
+    }
   }
-  const std::lock_guard lock(mutex_);
+  account.add(counter_of(use), static_cast<std::int64_t>(bytes));
+  return true;
+}
+
+bool ClientBudget::take_turn(ClientAccount& account, MemoryUse use, std::size_t bytes, Turn& turn) {
+  Waiters& waiters = waiters_for(use);
   const Clock::time_point now = options_.now();
   const std::size_t ahead = waiters.line.bytes_ahead(turn.place_ ? turn.place_->number : 0, now);
   waiters.exist = !waiters.line.empty();
@@ -757,11 +794,16 @@ bool ClientBudget::may_overtake(ClientAccount& account,
   const std::size_t margin = std::max(bytes, guaranteed_bytes());
   const Rival by_memory = find_rival(account, memory_counter, margin);
   const Rival rival = std::max(by_memory, find_rival(account, work_measure, margin));
-  if (rival != Rival::other_user) {
-    // Requests that overtook would take the room for the input of those that wait.
-    return rival == Rival::same_user && use == MemoryUse::response && fits(bytes, waiting_percent);
+  if (rival == Rival::none) {
+    return false;
   }
-  if (fits(bytes, small_percent)) {
+  if (rival == Rival::same_user) {
+    // More requests would take the room for the input of those that wait.
+    const std::size_t requests_max = options_.limits.memory / request_divisor + guaranteed_bytes();
+    return fits(bytes, waiting_percent) &&
+           (use == MemoryUse::response || in_progress(use) <= requests_max);
+  }
+  if (fits_last_line(bytes)) {
     return true;
   }
   const bool is_impatient = turn.place_ && options_.now() - turn.place_->since >= patience;
@@ -812,8 +854,7 @@ std::size_t ClientBudget::tolerated_excess() const {
   const std::size_t read_buffers =
       std::min(used(authenticated_sum, Resource::connections) * read_buffer_bytes,
                options_.limits.memory / reserve_divisor);
-  return read_buffers + waiters_[0].overdraft + waiters_[1].overdraft +
-         used(evicted_sum, shared_counter);
+  return read_buffers + overdraft() + used(evicted_sum, shared_counter);
 }
 
 void ClientBudget::enforce_memory_limit() {

@@ -29,7 +29,7 @@
 // What a client may add depends on how full the memory is:
 //
 //   what                          until                         and then
-//   a watch                       standing memory reaches 75%   it is refused
+//   a watch, or many streams      standing memory reaches 75%   it is refused
 //   a connection                  standing memory reaches 80%   it replaces an idle one, or fails
 //   a large request or response   all memory reaches 80%        it waits for its turn
 //   input that has to wait        all memory reaches 85%        the call is refused
@@ -306,6 +306,10 @@ class ClientAccount : public std::enable_shared_from_this<ClientAccount> {
   // Returns true if try_charge() allows `bytes` of memory. Charges nothing.
   bool can_allocate(std::size_t bytes);
 
+  // Returns true if the connection may add a long-lived stream. Like a watch, that is refused for
+  // lack of standing memory, but only on a connection that holds much of it.
+  bool can_keep_stream();
+
   // Reserves `bytes` for a large request or response. Returns an empty Charge if it has to wait,
   // and then records its place in `turn`. The caller asks again every retry_interval, and resets
   // `turn` once it waits no longer. Requires: `use` is not `standing`, and the request holds no
@@ -482,6 +486,9 @@ class ClientBudget : public std::enable_shared_from_this<ClientBudget> {
   std::size_t percent_of_memory(std::size_t percent) const;
   // Returns true if authenticated connections can add `bytes` within `percent` of their memory.
   bool fits(std::size_t bytes, std::size_t percent) const;
+  bool fits_last_line(std::size_t bytes) const;
+  // Returns how much of the latest guaranteed reservations may still be in use.
+  std::size_t overdraft() const;
   bool has_standing_room(std::size_t percent) const;
   // Returns true if any client may reserve `bytes`.
   bool is_plentiful(MemoryUse use, std::size_t bytes) const;
@@ -508,6 +515,8 @@ class ClientBudget : public std::enable_shared_from_this<ClientBudget> {
   std::optional<Resource> admit_connection(ClientAccount& account);
   bool replace_connection(ClientAccount& account);
   bool replace_idle_connection(const ClientAccount& account, Resource scarce);
+  // Returns true if `account` may reserve `bytes` now, and otherwise gives `turn` a place.
+  bool take_turn(ClientAccount& account, MemoryUse use, std::size_t bytes, Turn& turn);
   // Returns true if `account` may reserve `bytes` that is_plentiful() does not allow.
   bool may_overtake(ClientAccount& account, MemoryUse use, std::size_t bytes, const Turn& turn);
   bool is_small_admin(const ClientAccount& account, Resource resource, std::size_t amount);

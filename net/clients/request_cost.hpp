@@ -19,9 +19,7 @@ inline constexpr std::size_t started_request_copies = 2;
 inline constexpr std::size_t waiting_request_copies = 4;
 inline constexpr std::size_t waiting_request_overhead_bytes = 2 << 10;
 
-// The most that one request needs at any time. The overhead includes the state of its stream.
+// The most that one request needs at any time.
 inline constexpr std::size_t request_copies_max = started_request_copies + waiting_request_copies;
-inline constexpr std::size_t request_overhead_bytes_max =
-    waiting_request_overhead_bytes + (2 << 10);
 
 }  // namespace graftd::net

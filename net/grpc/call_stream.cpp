@@ -120,6 +120,9 @@ std::optional<Status> CallStream::accept(CallMetadata metadata, const CallFactor
   if (auto* rejection = std::get_if<Status>(&result)) {
     return std::move(*rejection);
   }
+  if (std::get<AcceptedCall>(result).is_streaming && !account.can_keep_stream()) {
+    return refusal(account, net::Resource::memory);
+  }
   handler_ = std::move(std::get<AcceptedCall>(result));
   if (handler_.counters) {
     recorder_.emplace(std::move(handler_.counters), metadata.client_api_version);

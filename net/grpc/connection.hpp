@@ -17,8 +17,8 @@
 // Output is pulled, not pushed: the connection asks a call for its next message only after the
 // previous one has been passed to nghttp2. A slow client therefore slows down its calls instead of
 // filling a queue. Unary calls wait while the budget has no room for them or too much output is
-// unsent. Large and small requests wait in separate
-// queues, each in arrival order. A connection and its calls run on one thread.
+// unsent. Large and small requests wait in separate queues, each in arrival order. A connection and
+// its calls run on one thread.
 //
 // Input is pulled too. A stream receives flow control credit only while its call accepts messages,
 // which it does once the client is authenticated. A message that is larger than the initial window

@@ -411,6 +411,7 @@ std::optional<WatchOutput> WatchSet::next_progress() {
 
 std::optional<WatchOutput> WatchSet::next_events() {
   if (ready_.empty()) {
+    turn_.reset();
     return std::nullopt;
   }
   WatchCursor& watch = ready_.front();
@@ -706,11 +707,13 @@ void WatchSet::finish_read(const replica::ClientResponse& result) {
   WatchCursor* watch = watch_of(read_);
   if (watch == nullptr) {
     read_ = {};
+    turn_.reset();
     return;
   }
   const auto* response = std::get_if<kv::WatchResponse>(&result.body);
   if (response == nullptr) {
     read_ = {};
+    turn_.reset();
     return fail(*watch, std::get<kv::Error>(result.body));
   }
   const bool is_search = watch->state == WatchCursor::State::behind;

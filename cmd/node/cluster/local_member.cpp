@@ -86,7 +86,7 @@ std::optional<std::string> LocalMember::find_memory_shortage() const {
   return find_share_shortage(options_, replica_.store().quota().status());
 }
 
-bool LocalMember::is_caught_up() const {
+bool LocalMember::knows_size_of_store() const {
   const Service service = replica_.service();
   return !service.has(ServiceState::recovering) && !service.has(ServiceState::lagging);
 }
@@ -253,7 +253,7 @@ void LocalMember::announce_address() {
   const bool lowers_quota =
       request.quota_bytes < self->quota_bytes ||
       std::max(request.quota_bytes, request.disk_quota_bytes) < self->total_quota_bytes();
-  if (lowers_quota && !is_caught_up()) {
+  if (lowers_quota && !knows_size_of_store()) {
     request.quota_bytes = self->quota_bytes;
     request.strict_quota_bytes = self->strict_quota_bytes;
     request.disk_quota_bytes = self->disk_quota_bytes;

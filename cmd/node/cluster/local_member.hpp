@@ -80,7 +80,7 @@ class LocalMember {
 
  private:
   formation::View view() const;
-  bool is_caught_up() const;
+  bool knows_size_of_store() const;
   void survey();
   void decide(const SurveyResult& survey);
   void save_in_background();

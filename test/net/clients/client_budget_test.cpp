@@ -165,6 +165,38 @@ TEST_CASE_FIXTURE(SmallBudget,
   CHECK(apiserver.reserve(MemoryUse::request, 3 * mib));
 }
 
+TEST_CASE_FIXTURE(SmallBudget,
+                  "one connection's slow uploads do not stop its user's other writes") {
+  Client& slow = connect("alice");
+  while (slow.reserve(MemoryUse::request, 4 * mib)) {
+  }
+  Client& watcher = connect("alice");
+  watcher.hold(MemoryUse::response, mib);
+  CHECK(connect("alice").reserve(MemoryUse::request, 3 * mib));
+  CHECK(slow.account->holds_up_others());
+  CHECK_FALSE(watcher.account->holds_up_others());
+}
+
+TEST_CASE_FIXTURE(SmallBudget, "leaked streams leave room for new connections") {
+  Client& leaking = connect("alice");
+  while (leaking.account->can_keep_stream()) {
+    leaking.hold(MemoryUse::standing, 64 << 10);
+  }
+  Client& other = connect("alice");
+  CHECK(other.evictions == 0);
+  CHECK(other.account->can_keep_stream());
+}
+
+TEST_CASE_FIXTURE(SmallBudget, "a guaranteed request causes no refusal of small calls or logins") {
+  for (int i = 0; i < 15; ++i) {
+    REQUIRE(connect("alice").take(Resource::memory, 7 * mib / 2));
+  }
+  REQUIRE(clients[0].reserve(MemoryUse::request, 9 * mib));
+  Client& newcomer = connect("alice");
+  CHECK(newcomer.evictions == 0);
+  CHECK(newcomer.account->can_allocate(1024));
+}
+
 TEST_CASE_FIXTURE(SmallBudget, "only another user's wait evicts the largest consumer") {
   Client& hog = connect("hog");
   Client& sibling = connect("hog", "10.0.0.2");
