@@ -266,7 +266,10 @@ void Prober::handle(const Call& call,
   }
   auto on_status = [this, probe, service, respond](const replica::ClientResponse& result) mutable {
     if (const auto* status = std::get_if<kv::StatusResponse>(&result.body)) {
-      service = status->service;
+      // The node withholds the end of the recovery if it is too small for the store, and exits.
+      if (!service.has(ServiceState::recovering)) {
+        service = status->service;
+      }
       add_state_headers(probe.state_headers, result);
     }
     if (!check_service(probe, service)) {

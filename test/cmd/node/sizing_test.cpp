@@ -119,8 +119,10 @@ TEST_CASE("a member is too small only if it would lower the quota below what the
   CHECK(shortage(120, 177).empty());
   CHECK(shortage(150, 119).empty());
   CHECK(shortage(150, 100).empty());
-  CHECK(shortage(130, 177).ends_with("or set -client-memory=85MiB"));
-  CHECK(options_for_memory(480 << 20, 85 << 20).quota_bytes > 160 << 20);
+  const std::string advice = shortage(130, 177);
+  const std::uint64_t clients = std::stoull(advice.substr(advice.find("-client-memory=") + 15));
+  CHECK(options_for_memory(480 << 20, clients << 20).quota_bytes > 162 << 20);
+  CHECK(options_for_memory(480 << 20, (clients + 1) << 20).quota_bytes <= 162 << 20);
   CHECK(shortage(200, 177).ends_with("or set -client-memory=60MiB"));
   CHECK(shortage(300, 400).ends_with(" MiB"));
 }
