@@ -25,8 +25,8 @@ constexpr std::array<std::size_t ResourceAmounts::*, resource_count> resource_fi
     &ResourceAmounts::request_bytes};
 
 // The lines of the table in the header, in percent of the memory limit.
-constexpr std::size_t watch_percent = 75;
-constexpr std::size_t large_percent = 80;  // Also for connections.
+constexpr std::size_t watch_percent = 77;  // 1,500 with client certificates, under 512 MiB.
+constexpr std::size_t large_percent = 82;  // Also for connections.
 constexpr std::size_t waiting_percent = 85;
 constexpr std::size_t small_percent = 90;
 

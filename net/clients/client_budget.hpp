@@ -29,9 +29,9 @@
 // What a client may add depends on how full the memory is:
 //
 //   what                          until                         and then
-//   a watch, or many streams      standing memory reaches 75%   it is refused
-//   a connection                  standing memory reaches 80%   it replaces an idle one, or fails
-//   a large request or response   all memory reaches 80%        it waits for its turn
+//   a watch, or many streams      standing memory reaches 77%   it is refused
+//   a connection                  standing memory reaches 82%   it replaces an idle one, or fails
+//   a large request or response   all memory reaches 82%        it waits for its turn
 //   input that has to wait        all memory reaches 85%        the call is refused
 //   a small call                  all memory reaches 90%        the call is refused
 //

@@ -119,7 +119,7 @@ TEST_CASE_FIXTURE(SmallBudget, "a burst of requests and responses refuses no wat
 
 TEST_CASE_FIXTURE(SmallBudget, "another user gets a watch beside a crowd, and then displaces it") {
   Client& crowd = connect("agent");
-  crowd.hold(MemoryUse::standing, 49 * mib);
+  crowd.hold(MemoryUse::standing, 50 * mib);
   Client& other = connect("alice");
   CHECK_FALSE(crowd.take(Resource::watches));
   CHECK(other.take(Resource::watches));

@@ -182,7 +182,7 @@ TEST_CASE_FIXTURE(SchedulerFixture, "reads wait for the responses of other clien
   std::vector<net::Charge> unsent(100);
   for (net::Charge& charge : unsent) {
     const Account other = connect("ann");
-    charge = other->charge(net::MemoryUse::response, other->budget().options().limits.memory / 125);
+    charge = other->charge(net::MemoryUse::response, other->budget().options().limits.memory / 120);
   }
   read(connect("ann"), "large");
   read(connect("ann"), "large page", auth::RequestPurpose::next_page);
