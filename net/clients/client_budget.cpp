@@ -378,10 +378,14 @@ std::string ClientAccount::user() const {
 
 bool ClientAccount::has_requests() const { return read(counter_of(Resource::requests)) > 0; }
 
-// The watches that wait to assemble a large revision are not among the waiters.
+// The watches that wait to assemble a large revision are not among the waiters, and may need most
+// of the memory.
 bool ClientAccount::holds_up_others() const {
   const std::size_t requests = read(counter_of(MemoryUse::request));
   const std::size_t responses = read(counter_of(MemoryUse::response)) + read(shared_counter);
+  if (responses > budget_->options_.limits.memory / request_divisor) {
+    return true;
+  }
   return (requests > 0 && budget_->waiters_for(MemoryUse::request).exist) ||
          (responses > small_request_bytes_max && budget_->waiters_for(MemoryUse::response).exist) ||
          (requests + responses > modest_amounts.memory && !budget_->fits(0, watch_percent));
