@@ -39,7 +39,7 @@ constexpr std::size_t request_divisor = 4;
 constexpr std::size_t little_divisor = 32;
 
 // How long a large request or response waits before it evicts a much larger user.
-constexpr std::chrono::seconds patience{2};
+constexpr std::chrono::seconds eviction_delay{2};
 
 // What an ordinary connection holds while it makes a small request. A connection within these
 // amounts is not a victim because of its size alone.
@@ -669,9 +669,10 @@ bool ClientBudget::admit_to_count(ClientAccount& account, Resource resource, std
     return true;
   }
   const std::size_t measure = counter_of(resource);
-  const bool is_modest_stranger =
+  const bool is_modest_anonymous =
       sum == anonymous_sum && account.held(measure) + amount <= modest_amounts[resource];
-  const Rival rival = is_modest_stranger ? Rival::other_user : find_rival(account, measure, amount);
+  const Rival rival =
+      is_modest_anonymous ? Rival::other_user : find_rival(account, measure, amount);
   const std::size_t reserve = maximum / reserve_divisor;
   if (rival != Rival::other_user) {
     return rival == Rival::same_user && wanted <= maximum + reserve / 2;
@@ -681,7 +682,7 @@ bool ClientBudget::admit_to_count(ClientAccount& account, Resource resource, std
   }
   if (!is_released_by_eviction(resource)) {
     const std::size_t all_modest = limit(sum, Resource::connections) * modest_amounts[resource];
-    return is_modest_stranger && wanted <= all_modest;
+    return is_modest_anonymous && wanted <= all_modest;
   }
   return evict_largest(
       sum, &account, resource, wanted - maximum - reserve + maximum / little_divisor);
@@ -810,8 +811,8 @@ bool ClientBudget::may_overtake(ClientAccount& account,
   if (fits_last_line(bytes)) {
     return true;
   }
-  const bool is_impatient = turn.place_ && options_.now() - turn.place_->since >= patience;
-  return is_impatient && by_memory == Rival::other_user && make_room(account, bytes);
+  const bool has_waited = turn.place_ && options_.now() - turn.place_->since >= eviction_delay;
+  return has_waited && by_memory == Rival::other_user && make_room(account, bytes);
 }
 
 // ---- Comparing consumers ----

@@ -85,7 +85,7 @@ std::string_view name_of(Resource resource);
 enum class MemoryUse : std::uint8_t {
   standing,  // Connections, long-lived streams and watches.
   request,   // What large requests have reserved for their message and its copies.
-  // Responses that are being produced or sent. Whoever holds some must not wait for more.
+  // Responses that are being produced or sent. A request that holds some must not wait for more.
   response,
 };
 inline constexpr std::size_t memory_use_count = 3;
@@ -446,7 +446,7 @@ class ClientBudget : public std::enable_shared_from_this<ClientBudget> {
   // Returns the guaranteed share of large requests, and that of large responses, in bytes.
   std::size_t guaranteed_bytes() const;
 
-  // Returns true if any client may allocate `bytes` now, and nobody would be evicted for it.
+  // Returns true if any client may allocate `bytes` now, without an eviction.
   bool has_free_memory(std::size_t bytes) const;
 
   ClientBudgetStats stats() const;
@@ -471,7 +471,7 @@ class ClientBudget : public std::enable_shared_from_this<ClientBudget> {
   // Whether another consumer holds more than twice as much as a client, and whose it is.
   enum class Rival : std::uint8_t { none, same_user, other_user };
 
-  // Those who wait for one MemoryUse.
+  // The requests that wait for one MemoryUse.
   struct Waiters {
     WaitingLine line;                 // Requires the mutex.
     std::atomic<bool> exist = false;  // Mirrors the line.
