@@ -22,6 +22,11 @@ namespace {
 
 using boost::asio::ip::tcp;
 
+// The most connections that one turn of the event loop accepts. With only one, a new client of a
+// busy server would wait a whole turn for each connection ahead of it. With many, a flood could
+// evict an anonymous connection before its client has had the turns to authenticate.
+constexpr int accepts_per_turn = 16;
+
 // Returns the interval between deadline checks, which bounds how late a timeout fires.
 SteadyClock::duration choose_sweep_interval(const ServerOptions& options) {
   const Duration shortest = std::min({options.header_timeout,
@@ -82,6 +87,7 @@ void Server::State::add_listener(const net::ListenAddress& address, int descript
   listeners.push_back({.address = address,
                        .acceptor = Acceptor(loop.get_executor(), tcp::v4(), descriptor),
                        .backoff_timer = Timer(loop.get_executor())});
+  listeners.back().acceptor.non_blocking(true);
   accept_next(listeners.back());
 }
 
@@ -127,8 +133,20 @@ void Server::State::on_accept(Listener& listener,
   }
   if (!ec) {
     start_session(listener.address, std::move(socket));
+    accept_waiting(listener);
   }
   accept_next(listener);
+}
+
+void Server::State::accept_waiting(Listener& listener) {
+  for (int accepted = 1; accepted < accepts_per_turn; ++accepted) {
+    boost::system::error_code ec;
+    Socket::TcpSocket socket = listener.acceptor.accept(loop.get_executor(), ec);
+    if (ec) {
+      return;  // The queue is empty, or accept_next() will meet the same error.
+    }
+    start_session(listener.address, std::move(socket));
+  }
 }
 
 void Server::State::start_session(const net::ListenAddress& address, Socket::TcpSocket socket) {

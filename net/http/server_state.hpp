@@ -45,6 +45,8 @@ struct Server::State : std::enable_shared_from_this<State> {
   // Starts a session for the accepted socket and accepts again, after a backoff if the process is
   // out of descriptors or memory.
   void on_accept(Listener& listener, boost::system::error_code ec, Socket::TcpSocket socket);
+  // Starts sessions for some more connections that are already waiting. Never blocks.
+  void accept_waiting(Listener& listener);
   // Creates and starts a Session for a new connection.
   void start_session(const net::ListenAddress& address, Socket::TcpSocket socket);
   // Implements Server::stop(): drains the connections for at most `grace`, then calls `done`.

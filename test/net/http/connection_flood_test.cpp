@@ -211,3 +211,16 @@ TEST_CASE("the connection limit leaves file descriptors for peers and storage") 
   CHECK(connections_for(300) == 150);
   CHECK(connections_for(20) == 10);
 }
+
+TEST_CASE("one turn of the event loop accepts several waiting connections, but not a whole flood") {
+  const ServerOptions options = options_with_limit(net::Resource::connections, 1000);
+  boost::asio::io_context loop;
+  Server server(loop, options, {});
+  const std::uint16_t port = server.listen({.address = {"127.0.0.1", 0}});
+  std::vector<RawClient> clients;
+  while (clients.size() < 100) {
+    clients.emplace_back(port);
+  }
+  loop.run_one();
+  CHECK(options.budget->stats().used.connections == 16);
+}
