@@ -174,7 +174,7 @@ def hostile_jobs(_build):
     return [pytest_job("hostile", "test/stress/hostile/attacks_test.py", "--capture=no", timeout_s=600),
             pytest_job("effects", "test/stress/hostile/effects_test.py", "--capture=no"),
             pytest_job("bursts", "test/stress/hostile/bursts_test.py"),
-            pytest_job("patience", "test/stress/hostile/patience_test.py"),
+            pytest_job("slow-requests", "test/stress/hostile/slow_requests_test.py"),
             pytest_job("full-memory", "test/stress/hostile/full_memory_test.py", "--capture=no")]
 
 

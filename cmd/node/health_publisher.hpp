@@ -75,7 +75,7 @@ class HealthPublisher {
   NetemObserver netem_;
   LargestPrefix largest_prefix_;
   health::MemberReport report_;
-  event::NodeStat stat_;  // Of the latest tick.
+  event::NodeStat stat_;  // The statistics of the latest tick.
   bool is_report_outdated_ = false;
   Instant events_sent_until_;  // The time of the latest event that the replica has released.
   boost::asio::steady_timer change_timer_;

@@ -34,7 +34,7 @@ class RecoveryTracker {
   bool awaits_voters() const;
 
  private:
-  // Returns the index that a recovering member must apply, or nullopt if it cannot tell yet.
+  // Returns the index that a recovering member must apply, or nullopt if it is still unknown.
   std::optional<Index> index_to_recover() const;
   void track_initial_voters(Instant now);
   void advance_to_target();

@@ -21,7 +21,7 @@ namespace graftd::replica {
 // only if that attempt had no effect or is safe to repeat.
 class RequestRouter {
  public:
-  // What a route depends on.
+  // The member's state that decides where a request goes.
   struct Facts {
     const NodeId& node;
     const raft::Raft& raft;

@@ -22,7 +22,7 @@ struct Credentials {
   std::string authorization{};
   // The resources of the client's connection, or null if the node makes the request itself.
   std::shared_ptr<net::ClientAccount> account{};
-  std::shared_ptr<net::RequestMeter> meter{};  // Of the request; may be null.
+  std::shared_ptr<net::RequestMeter> meter{};  // The request's meter, or null.
   bool may_be_relayed = true;                  // The certificate may be that of an HTTP proxy.
 };
 

@@ -18,7 +18,7 @@ class ChunkSource {
   // Returns true if the response is streamed and its last chunk has not arrived.
   bool has_more() const { return next_chunk_ && !has_ended_; }
 
-  // Returns true once the first part has been written, and the handler was asked for more.
+  // Returns true once the first part has been written, and the next one was requested.
   bool has_pulled() const { return has_pulled_; }
 
   // Asks the handler for a chunk. Returns false and does nothing if the handler is on the stack.

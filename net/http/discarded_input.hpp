@@ -11,7 +11,7 @@ namespace graftd::http {
 // Counts the input that a connection discards before it closes.
 class DiscardedInput {
  public:
-  // What some further input means for the connection.
+  // The effect of discarded bytes on the connection.
   struct Outcome {
     bool extends_linger = false;  // The client is still sending at a useful rate.
     // The handshake of suspect_probe(), once the input shows that its client was no probe.

@@ -8,7 +8,7 @@
 
 namespace graftd::http {
 
-// What the server holds while a streamed or deferred response is open: one of its
+// The resources of an open streamed or deferred response: one of its
 // client's streams, the memory of the request, and the callbacks that keep the handler alive.
 class LongLivedResponse {
  public:

@@ -19,8 +19,8 @@
 
 namespace graftd::http {
 
-// One HTTP/1.x connection of a Server. It handles one request at a time, in order of arrival.
-// It moves each request through its phases; RequestReader and ResponseWriter hold the bytes, and
+// One HTTP/1.x connection of a Server. The session handles one request at a time, in order of
+// arrival, and moves each through its phases. RequestReader and ResponseWriter hold the bytes, and
 // SessionTimeouts the deadlines.
 //
 // Server::State owns it until it closes or switches protocols. Used only on the server's thread.

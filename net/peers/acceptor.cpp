@@ -138,8 +138,8 @@ std::optional<HandshakeError> Acceptor::validate(const Hello& hello) const {
   return std::nullopt;
 }
 
-// Of two processes with one storage ID, the member is the one at the registered address. If that is
-// not known, the connected one stays as long as it runs.
+// If two processes have one storage ID, the process at the registered address is the member. While
+// no dial has identified that process, the connected process stays as long as it runs.
 std::optional<HandshakeError> Acceptor::choose_process(InboundLink& connected,
                                                        const Hello& newcomer) const {
   const Incarnation dialed = handlers_.dialed_incarnation(newcomer.node);

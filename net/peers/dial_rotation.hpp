@@ -13,9 +13,9 @@ namespace graftd::peers {
 // The failures of one round through all addresses of a peer.
 struct DialFailure {
   bool was_rejected = false;  // An attempt was rejected in the TLS or peer handshake.
-  // That of the last attempt, unless an earlier one failed because of a certificate.
+  // The last attempt's error, unless an earlier attempt failed because of a certificate.
   DialError error = DialError::none;
-  std::string reasons;  // Of all attempts.
+  std::string reasons;  // The error messages of all attempts.
 };
 
 // Tries the addresses of one peer in rotation, and reports their failures once per round.

@@ -146,7 +146,7 @@ class WatchFeed : public std::enable_shared_from_this<WatchFeed> {
   net::RoundRobin<std::string, net::Fifo<std::weak_ptr<WatchSet>>> readers_;
   std::size_t reads_in_flight_ = 0;
 
-  // What the sets share about their outputs.
+  // The encoded events that all watch sets share.
   EncodedEvents encoded_events_;
   // The events with which the loads in progress begin, and the encoders that wait for each.
   std::map<EncodedEventId, std::vector<std::weak_ptr<OutputEncoder>>> loading_;

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-// What a watch delivers to its stream. watch_feed.hpp has the overview.
+// The outputs that a watch delivers to its stream. watch_feed.hpp has the overview.
 
 namespace graftd::service {
 

@@ -35,7 +35,7 @@ class WatchReauthorizer {
   Step check(Watches& watches, Watches::iterator watch);
 
   auth::AuthContext& context_;
-  Revision auth_revision_;               // Of the latest pass.
+  Revision auth_revision_;               // The revision that the latest pass checked.
   std::optional<std::int64_t> next_id_;  // Set during a pass.
   Instant token_check_at_;
 };

@@ -35,13 +35,18 @@ constexpr Duration displacement_delay = std::chrono::seconds(5);
 // that their clients do not read have been dropped.
 constexpr Duration assembly_stall_max = std::chrono::seconds(65);
 
+// Returns the name under which the scheduler shares time: the user, or else the client's address.
+std::string scheduling_name(const auth::AuthContext& context, const net::ClientAccount& account) {
+  return context.user().empty() ? account.address() : context.user();
+}
+
 }  // namespace
 
 WatchSet::WatchSet(std::shared_ptr<WatchFeed> feed,
                    std::shared_ptr<auth::AuthContext> auth_context,
                    std::shared_ptr<net::ClientAccount> account,
                    std::function<bool()> step)
-    : ScheduledTask(!auth_context->user().empty() ? auth_context->user() : account->address()),
+    : ScheduledTask(scheduling_name(*auth_context, *account)),
       feed_(std::move(feed)),
       auth_context_(std::move(auth_context)),
       account_(std::move(account)),

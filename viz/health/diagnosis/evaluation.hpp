@@ -36,7 +36,7 @@ class Evaluation {
   // Returns the current full reports.
   const ReportsById& current() const { return current_; }
 
-  // Returns the current reports that have only what a member tells anyone.
+  // Returns the current reports that have only the fields that need no permission.
   const ReportsById& public_reports() const { return public_; }
 
   // Returns the IDs in current().

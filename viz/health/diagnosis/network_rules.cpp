@@ -149,8 +149,9 @@ void add_rejection(Evaluation& evaluation,
       duration_us);
 }
 
-// Returns how long ago any member last heard from `id`. A partitioned observer missed it earlier.
-std::int64_t time_since_heard_us(const Evaluation& evaluation, const std::string& id) {
+// Returns the time since any member last received a message from `id`. A partitioned observer lost
+// contact earlier.
+std::int64_t time_since_contact_us(const Evaluation& evaluation, const std::string& id) {
   std::int64_t shortest_us = std::numeric_limits<std::int64_t>::max();
   for (const auto& [observer, report] : evaluation.current()) {
     if (const health::PeerMetrics* peer = report->find_peer(id);
@@ -389,7 +390,7 @@ void check_unreachable(Evaluation& evaluation) {
          .advice = advice,
          .sample = sample},
         silence.us,
-        std::min(silence.us, time_since_heard_us(evaluation, id)));
+        std::min(silence.us, time_since_contact_us(evaluation, id)));
   }
 }
 

@@ -16,10 +16,11 @@ namespace graftd::lessons {
 
 // A message as a student reads it.
 struct MessageWording {
-  std::string title;                                        // "AppendEntries reply".
-  std::string label;                                        // For an arrow: "Append 3", "yes".
-  std::string summary;                                      // A sentence.
-  std::vector<std::pair<std::string, std::string>> fields;  // As in figures 2 and 13 of the paper.
+  std::string title;    // "AppendEntries reply".
+  std::string label;    // For an arrow: "Append 3", "yes".
+  std::string summary;  // A sentence.
+  // The fields, named as in figures 2 and 13 of the paper.
+  std::vector<std::pair<std::string, std::string>> fields;
   std::optional<bool> is_positive{};  // Set for a reply that grants or refuses something.
 };
 

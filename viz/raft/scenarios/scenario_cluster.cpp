@@ -155,7 +155,8 @@ void ScenarioCluster::step(const NodeId& id, replica::Input input) {
 
 void ScenarioCluster::run_until_idle(Server& server) {
   do {
-    if (std::exchange(server.flush_due, false)) {
+    if (server.flush_due) {
+      server.flush_due = false;
       server.loop->flush();
     }
     if (server.log_write && !server.log_held) {

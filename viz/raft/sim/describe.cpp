@@ -151,10 +151,15 @@ std::string format_position(Index index, Term term) {
   return fmt::format("{}@{}", format_number(index), term.value);
 }
 
+const char* append_kind(const raft::AppendRequest& request) {
+  if (request.commit_only) {
+    return "notice";
+  }
+  return request.entries.empty() ? "heartbeat" : "append";
+}
+
 std::string describe_body(const raft::AppendRequest& request) {
-  std::string text = request.commit_only       ? "notice"
-                     : request.entries.empty() ? "heartbeat"
-                                               : "append";
+  std::string text = append_kind(request);
   text += " after " + format_position(request.prev_index, request.prev_term);
   for (const Entry& entry : request.entries) {
     text += fmt::format(" [{}]", describe(entry));

@@ -145,7 +145,7 @@ function describeCommands(commands) {
   const list = el("ol", { id: "own" }, ...commands.slice(-COMMANDS_SHOWN)
     .map((command) => el("li", {}, el("code", {}, sanitize(command, 80)))));
   list.start = Math.max(commands.length - COMMANDS_SHOWN, 0) + 1;
-  return [el("p", {}, "This is your own experiment now. Click a message or a server to go on."),
+  return [el("p", {}, "This is your own experiment now. Click a message or a server to continue."),
     el("p", {}, el("b", {}, "Back"), " undoes your last command, and ", el("b", {}, "Rejoin"),
       " undoes all of them."), list];
 }

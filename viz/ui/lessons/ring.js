@@ -131,8 +131,9 @@ export class Ring {
       }
       const label = `${title} from ${from} to ${to}`;
       for (const attribute of ["aria-label", "title"]) setAttribute(button, attribute, label);
-      setAttribute(button, "class",
-        `message${kind.includes("Vote") ? " vote" : ""}${isReply(kind) ? " answer" : ""}`);
+      button.classList.add("message");
+      button.classList.toggle("vote", kind.includes("Vote"));
+      button.classList.toggle("answer", isReply(kind));
       setAttribute(button, "aria-expanded", chosen?.kind === "message" && chosen.name === name);
       button.replaceChildren(el("i"), icon(iconOf(message)));
       this.buttons.set(name, button);
