@@ -39,8 +39,8 @@ constexpr auto uncontended_stall_ticks_max = std::chrono::minutes(1) / tick;
 struct SimulatedCall {
   enum class Step : std::uint8_t { reserve, upload, start, await_memory, run, download, done };
 
-  SimulatedCall(net::ClientAccount& account, std::size_t request, std::size_t response)
-      : gate(account), request_bytes(request), response_bytes(response) {}
+  SimulatedCall(net::ClientAccount& account, std::size_t upload, std::size_t download)
+      : gate(account), request_bytes(upload), response_bytes(download) {}
 
   CallGate gate;
   const std::size_t request_bytes;
