@@ -226,7 +226,8 @@ test_mutant() {
   if [ -n "$run_scenarios" ] && [ "${by_scenario:--}" = - ] && [ -n "${MUTANT_TEST_OBJECTS:-}" ]; then
     local test_objects
     IFS=: read -ra test_objects <<<"$MUTANT_TEST_OBJECTS"
-    if link_program "$dir" tests "${test_objects[@]}" && ! timeout 60 "$dir/tests" >"$dir/tests.log" 2>&1; then
+    if link_program "$dir" tests "${test_objects[@]}" &&
+      ! timeout 60 "$dir/tests" --abort-after=1 >"$dir/tests.log" 2>&1; then
       by_scenario=scenarios_test
     fi
   fi
