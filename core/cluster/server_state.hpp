@@ -90,9 +90,9 @@ constexpr std::string_view exclusion_advice =
     "check this machine's disk and memory, and then restart the member, which allows one more "
     "repair";
 constexpr std::string_view dispute_advice =
-    "start the missing voters; if that does not help, back up each member, choose the one whose "
-    "data you keep, restart each other one after you delete its file member/state.db, and run "
-    "`etcdctl alarm disarm`; if the others are gone for good, restart the one you keep once with "
-    "--force-new-cluster, disarm the alarm, and add new members";
+    "start the missing voters; if that does not help, stop all members, export each, choose the "
+    "one whose data you keep, move member/state.db aside on each other one, start them all, and "
+    "run `etcdctl alarm disarm`; if the others are gone for good, restart the one you keep once "
+    "with --force-new-cluster, disarm the alarm, and add new members";
 
 }  // namespace graftd

@@ -383,8 +383,7 @@ constexpr Text texts[] = {
      "{address} belongs to cluster {other}, {name} to cluster {cluster}, where it stays; each "
      "may have the only copy of some writes, so keep all data directories; if that cluster is "
      "unrelated, restart this node without its address; otherwise back up both clusters, and merge "
-     "them as the disaster "
-     "recovery guide describes"},
+     "them as docs/operations/disaster-recovery.md describes"},
 };
 
 std::ptrdiff_t count_etcd_voters(const std::optional<formation::EtcdLog>& log) {
@@ -494,9 +493,8 @@ Explanation explain(const formation::Decision& decision,
       fmt::arg("confirm", options.name_of(Setting::confirm_force)),
       fmt::arg("confirmation", confirmation),
       fmt::arg("no_leader",
-               "start the other members of its cluster or, if they are permanently lost, restart "
-               "that node with " +
-                   force),
+               "start the other members of its cluster or, if they are permanently lost, force a "
+               "new cluster as docs/operations/disaster-recovery.md describes"),
       fmt::arg("keep",
                "keep what you move aside, because it may have the only copy of some writes"),
       fmt::arg("replace", fmt::format("move {} aside{}", options.data_directory, rejoin_steps)));

@@ -318,10 +318,16 @@ def force_a_former_member(cluster, advice):
 
 @for_the_cluster
 def force_named_member(cluster, advice):
-    names = advice.says(r"([\d.]+:\d+)(?:: it)? has no leader.* restart that node|use .* on (\w+) instead|"
-                        r"restart (\w+), which has the best log")
+    names = advice.says(r"use .* on (\w+) instead|restart (\w+), which has the best log")
     give_up_stopped_members(cluster, advice)
     force(cluster, cluster.named(next(filter(None, names))), advice.says(FORCE_FLAG))
+
+
+def force_the_survivor(cluster, advice):
+    """Follows "Recovering from permanent loss of quorum" in the guide. The message names the only survivor."""
+    address = advice.says(r"([\d.]+:\d+)(?:: it)? has no leader.* as docs/operations/disaster-recovery.md describes")
+    give_up_stopped_members(cluster, advice)
+    force(cluster, cluster.named(address), cluster.force_flag)
 
 
 def force_and_lose_writes(cluster, advice):
@@ -370,10 +376,15 @@ def overwrite_and_compact(cluster, advice):
 
 @for_the_cluster
 def keep_this_state(cluster, advice):
+    state = advice.says(r"stop all members, export each.* move (\S+) aside on each other one, start them all")
+    cluster.stop()
+    for member in cluster.members:
+        export(cluster, member)
     for member in cluster.others(advice.member):
-        member.save()
-        os.remove(os.path.join(member.halt().directory, advice.says("delete its file (.*?),")))
-        member.boot().wait_log("repaired this member")
+        os.rename(os.path.join(member.directory, state), cluster.path(f"{member}.state"))
+    cluster.boot()
+    for member in cluster.others(advice.member):
+        member.wait_log("repaired this member")
     disarm(cluster, advice)
 
 

@@ -80,9 +80,9 @@ REMEDIES = [
 
     # The quorum is lost, or a force has gone wrong.
     Row("{address} has no leader; ... start the other members of its cluster", when.quorum_lost, do.start_again,
-        do.force_named_member),
-    Row("cannot be replaced while", when.wiped_member_without_a_quorum, do.force_named_member, only=DROP_IN),
-    Row("it has no leader or cannot add a member", when.gave_up_joining, do.start_again, do.force_named_member,
+        do.force_the_survivor),
+    Row("cannot be replaced while", when.wiped_member_without_a_quorum, do.force_the_survivor, only=DROP_IN),
+    Row("it has no leader or cannot add a member", when.gave_up_joining, do.start_again, do.force_the_survivor,
         only=NODE),
     Row("no quorum with intact data remains", when.no_intact_quorum, do.start_again, do.force_one_member),
     Row("will not create an empty cluster", when.store_lost, do.start_others_and_replace),

@@ -59,10 +59,10 @@ void check_split(Evaluation& evaluation) {
              "Another cluster runs among the peers of {}, at {}.", list_text(members), addresses),
          .consequence = "A client that reaches both clusters sees data come and go. Each cluster "
                         "may have the only copy of some writes.",
-         .advice =
-             "Keep all data directories. If that cluster is unrelated, restart these members "
-             "without its address in their flags. Otherwise "
-             "back up both clusters, and merge them as the disaster recovery guide describes."});
+         .advice = "Keep all data directories. If that cluster is unrelated, restart these members "
+                   "without its address in their flags. Otherwise "
+                   "back up both clusters, and merge them as "
+                   "docs/operations/disaster-recovery.md describes."});
   }
 }
 

@@ -18,6 +18,7 @@ namespace {
 
 constexpr const char* missing_voters_advice =
     "Start or resume the other voters. If they are running, check the network to them.";
+constexpr const char* no_leader_page = " See docs/operations/troubleshooting.md#no-leader.";
 
 bool has_injected_partition(const MemberReport& report) {
   return std::ranges::any_of(report.faults, [](const health::InjectedFault& fault) {
@@ -124,6 +125,7 @@ void check_quorum(Evaluation& evaluation) {
     finding.is_injected = true;
     finding.advice = injected_fault_advice;
   }
+  finding.advice += no_leader_page;
 }
 
 // Public reports do not show who votes, or whom a member reaches.
@@ -143,14 +145,16 @@ void check_public_quorum(Evaluation& evaluation) {
     return service.has(ServiceState::disk_full) || service.has(ServiceState::disk_stalled);
   });
   if (evaluation.current().empty() && !members.empty()) {
+    const std::string advice = blames_disks
+                                   ? "Fix the disks first, because a voter must store its vote."
+                                   : missing_voters_advice;
     evaluation.add(
         {.cause = CauseCode::quorum_lost,
          .severity = Severity::critical,
          .members = {members.begin(), members.end()},
          .explanation = fmt::format("Writes to {} fail for lack of a leader.", list_text(members)),
          .consequence = "A leader needs a majority of the voters, and so does a login.",
-         .advice = blames_disks ? "Fix the disks first, because a voter must store its vote."
-                                : missing_voters_advice});
+         .advice = advice + no_leader_page});
   }
 }
 

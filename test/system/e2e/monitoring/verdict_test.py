@@ -83,6 +83,7 @@ class Observers(TroubleCase):
         status = self.cluster.nodes[0].client("status")
         self.assertEqual(status.returncode, 1)
         self.assertIn(expected + " Start or resume the other voters.", status.stdout.decode())
+        self.assertIn("See docs/operations/troubleshooting.md#no-leader.", status.stdout.decode())
 
     def test_an_attached_vizor_distinguishes_a_shutdown_from_the_kill_of_all_members(self):
         self.start()
