@@ -25,7 +25,7 @@
 // split the data.
 //
 // The command line is not parsed with CLI11, because it must follow the rules of Go's flag package.
-// docs/guides/replacing-etcd.md is the guide for operators.
+// docs/guides/etcd-compatibility.md lists the differences for operators.
 namespace graftd::etcdmain {
 
 // A list of URLs, in sorted order and without duplicates, as etcd lists them.

@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
 # Checks docs/internals/reliability.md against the tests:
 #   * Every failure case has a test whose name contains its ID, or states why it cannot apply.
-#   * Every mutant has a row in the table of detection rates, with a rate or "not measured".
 #   * The numbers of scenarios, mutants and seeds in the documents are current.
 # Usage: scripts/dev/check-reliability.sh [--rewrite] [DIRECTORY]
 #   --rewrite   update the numbers in the documents
@@ -96,14 +95,6 @@ for (@numbers) {
     substr($$text, $-[0], length($&)) = $count;
   }
 }
-
-my %rates = map { $_ => 1 } $documents{$doc} =~ /^\| `(\w+)` \| (?:\d+|not measured) \| \d* \|$/mg;
-for my $mutant (@mutants) {
-  push(@findings, "$doc:1: $mutant has no row in the table of rates; test/simulation/mutants/run.sh measures it")
-    if !delete $rates{$mutant};
-}
-push(@findings, "$doc:1: $_ is no longer a mutant; remove its row from the table of rates")
-  for sort keys %rates;
 
 my %rows;
 my $number = 0;

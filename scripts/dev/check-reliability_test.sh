@@ -26,7 +26,6 @@ END
   printf '  require(yes, "one vote a term (V3, V4)", where);\n' >"$tree/test/simulation/simulator/f.cpp"
   printf 'Of the bugs in `test/simulation/mutants`, 0 break a property. The suite `sim-full` plays 0 of them.\n' \
     >"$tree/docs/reference/invariants.md"
-  printf '| `V1_b` | 30 | 1 |\n' >>"$tree/numbers"
   mv "$tree/numbers" "$tree/docs/internals/reliability.md"
   printf '| %s | title |\n' C1 C2 V1 V3 V4 C21 M7 S15 K5 >>"$tree/docs/internals/reliability.md"
   printf '| M3 | title. Cannot apply: because. |\n' >>"$tree/docs/internals/reliability.md"
@@ -57,13 +56,6 @@ printf '| G1 | title |\n' >>"$tree/docs/internals/reliability.md"
 expect 'a row without a test' 1 'G1 has neither a test nor a reason why it cannot apply'
 rm "$tree/test/simulation/mutants/elections.mutants"
 expect 'a deleted test' 1 'V1 has neither a test nor a reason why it cannot apply'
-rm "$tree/test/simulation/mutants/elections.mutants"
-expect 'the rate of a deleted mutant' 1 'V1_b is no longer a mutant'
-printf '== V1_c\n' >>"$tree/test/simulation/mutants/elections.mutants"
-expect 'a mutant without a rate' 1 'V1_c has no row in the table of rates'
-printf '| `V1_b` | not measured |  |\n' >>"$tree/docs/internals/reliability.md"
-sed -i '/^| `V1_b` | 30 /d' "$tree/docs/internals/reliability.md"
-expect 'a mutant whose rate is not measured' 0 '0 finding(s)'
 touch "$tree/test/simulation/scenarios/log/C2_b.scenario"
 expect 'an outdated scenario count' 1 'reliability.md:1: the number is 2, not 1; rerun with'
 sed -i 's/set(seeds 9000)/set(seeds 8000)/' "$tree/test/simulation/simulator/CMakeLists.txt"

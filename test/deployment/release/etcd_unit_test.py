@@ -20,8 +20,9 @@ def unit_property(system, name):
 
 
 def check_migration(system):
-    (replace_binary,) = documented("Debian and systemd", "docs/guides/migrating-from-etcd.md")
-    system.sh("systemctl start etcd; etcdctl put color red; etcdctl put color blue\n" + replace_binary)
+    _backup, stop, swap, _check = documented("Moving in", "docs/guides/migrating-from-etcd.md")
+    system.sh("systemctl start etcd; etcdctl put color red; etcdctl put color blue\n" + stop + swap)
+    wait_until("the conversion", lambda: unit_property(system, "ActiveState") == "active")
     assert system.sh(f"readlink /proc/{unit_property(system, 'MainPID')}/exe") == "/usr/local/bin/graftd\n"
     assert system.sh(f"{GET}; {GET} --rev=2") == "blue\nred\n"
     members = system.sh("etcdctl member list")

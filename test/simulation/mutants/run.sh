@@ -23,8 +23,6 @@
 #   MUTANT_SEEDS          seeds to try on a mutant that no scenario catches (default 3000)
 #   MUTANT_SEEDS_BESIDE   seeds to try on a mutant that a scenario has caught (default 10)
 #   MUTANT_STREAM_SEEDS   seeds on which to run vizor's checker, for every mutant (default 0)
-#   MUTANT_RATE_SEEDS     if N > 0, skip the scenarios and only print a Markdown table of how many of
-#                         the seeds 1..N fail with each mutant
 #   MUTANT_TEST_OBJECTS   the objects of the scenarios that are written in C++
 #   MUTANT_JOBS           mutants to test in parallel (default 2)
 set -u
@@ -47,7 +45,6 @@ seeds_max=${MUTANT_SEEDS:-3000}
 seeds_after_scenario=${MUTANT_SEEDS_BESIDE:-10}
 seeds_stream=${MUTANT_STREAM_SEEDS:-0}
 seeds_vizor_max=2000 # for a mutant with a `vizor` line
-seeds_rate=${MUTANT_RATE_SEEDS:-0}
 jobs=${MUTANT_JOBS:-2}
 seconds=60
 seconds_store=20
@@ -140,21 +137,6 @@ try_stream() {
   printf '%s' "$found"
 }
 
-# measure_rate DIRECTORY NAME SIM_ARGUMENT...
-# Prints "NAME|number of failing seeds|first failing seed".
-measure_rate() {
-  local dir=$1 name=$2 failed
-  shift 2
-  timeout 600 "$dir/sim" --seeds "1..$seeds_rate" --count-failures "$@" >"$dir/rate.log" 2>&1
-  if [ $? -eq 124 ]; then
-    printf '%s|timed out after 600 s|-\n' "$name"
-    return
-  fi
-  failed=$(sed -n 's/^FAILED seed \([0-9]*\);.*/\1/p' "$dir/rate.log" | sort -n)
-  printf '%s|%d|%s\n' "$name" "$(printf '%s' "$failed" | grep -c .)" \
-    "$(printf '%s\n' "${failed:--}" | head -1)"
-}
-
 # try_seeds DIRECTORY SEED_COUNT SIM_ARGUMENT...
 # Prints "SEED REASON" for the first failing seed, or "-" if there is none. Prints "FALSE ALARM" if that
 # seed also fails without the mutant.
@@ -209,7 +191,6 @@ test_mutant() {
   if grep -qx scenarios "$mutant"; then
     run_scenarios=yes
   fi
-  [ "$seeds_rate" -eq 0 ] || run_scenarios=
   if ! apply_mutant "$mutant" "$source_dir/$file" "$dir/mutated.cpp" 2>"$dir/log" ||
     ! "$cxx" -std=c++20 -O1 -I "$source_dir" "${pch_flags[@]}" -c "$dir/mutated.cpp" \
       -o "$dir/mutated.o" >>"$dir/log" 2>&1 ||
@@ -243,10 +224,6 @@ test_mutant() {
     printf '%s|NOT BUILT|%s\n' "$name" "$(head -1 "$dir/log")"
     return
   fi
-  if [ "$seeds_rate" -gt 0 ]; then
-    measure_rate "$dir" "$name" "${sim_arguments[@]}"
-    return
-  fi
   [ "$seeds" -eq 0 ] || by_seed=$(try_seeds "$dir" "$seeds" "${sim_arguments[@]}")
   printf '%s|%s|%s|%s\n' "$name" "$by_scenario" "$by_seed" \
     "$(try_stream "$dir" "$vizor" "$(sed -n 's/^seed //p' "$mutant")" "${sim_arguments[@]}")"
@@ -261,14 +238,6 @@ for mutant in "${mutants[@]}"; do
   test_mutant "$mutant" >>"$results" &
 done
 wait
-
-if [ "$seeds_rate" -gt 0 ]; then
-  printf '| Mutant | Failing seeds out of %d | First failing seed |\n' "$seeds_rate"
-  printf '|---|---|---|\n'
-  # shellcheck disable=SC2016 # The backquotes are Markdown.
-  sort "$results" | sed 's/^\([^|]*\)|\([^|]*\)|\([^|]*\)$/| `\1` | \2 | \3 |/'
-  exit 0
-fi
 
 survivors=0
 printf '%-34s %-20s %-28s %s\n' "mutant" "caught by scenarios" "by vizor's checker" "by seed"

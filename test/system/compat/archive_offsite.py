@@ -32,7 +32,7 @@ def documented(role):
 
 def upload(path):
     """Runs the guide's upload of the archive at `path`."""
-    run("sh", "-ec", documented("upload").replace("./archive", shlex.quote(str(path))))
+    run("sh", "-ec", documented("upload").replace("/var/lib/graftd-archive", shlex.quote(str(path))))
 
 
 def unit_settings():

@@ -1,6 +1,7 @@
 """Runs three Patroni members on graftd and checks that there is never more than one primary.
 
-The primary must survive the loss of graftd's leader, and must be replaced when it is killed itself.
+The primary must survive the loss of graftd's leader, and must be replaced when it is killed itself. It must also
+stay the primary when the store is restored as docs/guides/patroni.md describes.
 Patroni connects with TLS and a password, so it has to list the members before it can log in.
 
 Needs Debian's patroni, python3-etcd, python3-idna and postgresql, and is skipped without them.
@@ -18,7 +19,7 @@ import time
 
 import pytest
 
-from harness import Cluster, Ports, wait_until
+from harness import Cluster, Ports, run_graftd, wait_until
 
 POSTGRES_BIN = os.path.dirname(max(glob.glob("/usr/lib/postgresql/*/bin/initdb"), default=""))
 USER = "nobody" if os.geteuid() == 0 else None  # PostgreSQL does not run as root
@@ -39,9 +40,19 @@ class Patroni:
             shutil.chown(self.directory, USER)
         with open(os.path.join(self.directory, "patroni.yml"), "w", encoding="utf-8") as file:
             json.dump(self.settings(cluster), file)
-        with open(os.path.join(self.directory, "log"), "wb") as log:
+        self.start()
+
+    def start(self):
+        with open(os.path.join(self.directory, "log"), "ab") as log:
             self.process = subprocess.Popen(["patroni", "patroni.yml"], cwd=self.directory, user=USER,
                                             stdout=log, stderr=log)
+
+    def stop(self):
+        self.process.terminate()
+        self.process.wait()
+
+    def patronictl(self, *arguments):
+        subprocess.run(["patronictl", "-c", "patroni.yml", *arguments], cwd=self.directory, check=True, timeout=60)
 
     def settings(self, cluster):
         rest, sql = f"127.0.0.1:{Ports.allocate()}", f"127.0.0.1:{self.port}"
@@ -95,15 +106,67 @@ def wait_for_rows(members, count):
         member.sql("select count(*) from orders") == str(count) for member in members), 90, 0.5)
 
 
-def test_patroni_never_has_two_primaries():
+@pytest.fixture(name="cluster")
+def secured_cluster():
     if not shutil.which("patroni") or not POSTGRES_BIN:
         pytest.skip("needs patroni, python3-etcd, python3-idna and postgresql")
     subprocess.run(["patroni", "--version"], check=True)
-    with Cluster(3, secure=True) as cluster, contextlib.ExitStack() as stack:
+    with Cluster(3, secure=True) as cluster:
         cluster.start()
         for arguments in ("user set admin admin", "role set patroni write=/service/", "user set patroni patroni",
                           "user password patroni"):
             cluster.client(*arguments.split(), stdin=PASSWORD.encode()).check_returncode()
+        yield cluster
+
+
+def leader_key(cluster):
+    return cluster.client("get", "/service/shop/leader").stdout.decode().strip()
+
+
+def restore(cluster, backup):
+    for node in cluster.nodes:
+        node.terminate()
+        shutil.rmtree(node.directory)
+    run_graftd("restore", "-id", cluster.nodes[0].id, backup, cluster.nodes[0].directory).check_returncode()
+    cluster.start()
+
+
+def test_the_primary_stays_through_a_restore_from_before_a_switchover(cluster, tmp_path):
+    backup = str(tmp_path / "store.backup")
+    with Patroni("pg0", cluster) as old, contextlib.ExitStack() as stack:
+        wait_until("a primary", lambda: primary_of([old]), 60, 0.5)
+        new = stack.enter_context(Patroni("pg1", cluster))
+        members = [old, new]
+        old.sql("create table orders as select 1")
+        wait_for_rows(members, 1)
+        wait_until("a candidate", lambda: b'"running"' in cluster.client("get", "/service/shop/members/pg1").stdout)
+        cluster.client("snapshot", "save", backup).check_returncode()
+        old.patronictl("switchover", "--candidate", new.name, "--force")
+        wait_until("the switchover", lambda: primary_of(members) is new, 60, 0.5)
+        new.sql("insert into orders values (2)")
+        wait_for_rows(members, 2)
+        started_at = new.sql("select pg_postmaster_start_time()")
+
+        new.patronictl("pause", "--wait")
+        for member in members:
+            member.stop()
+        restore(cluster, backup)
+        assert leader_key(cluster) == old.name
+        cluster.client("del", "/service/shop/leader").check_returncode()
+        new.start()
+        wait_until("the new leader key", lambda: leader_key(cluster) == new.name, 60, 0.5)
+        old.start()
+        wait_until("the replica's Patroni", lambda: b'"replica"' in cluster.client(
+            "get", "/service/shop/members/pg0").stdout, 60, 0.5)
+
+        new.sql("insert into orders values (3)")
+        wait_for_rows(members, 3)
+        assert primary_of(members) is new
+        assert new.sql("select pg_postmaster_start_time()") == started_at
+
+
+def test_patroni_never_has_two_primaries(cluster):
+    with contextlib.ExitStack() as stack:
         members = [stack.enter_context(Patroni(f"pg{number}", cluster)) for number in range(3)]
         first = wait_until("a primary", lambda: primary_of(members), 60, 0.5)
         first.sql("create table orders as select 1")
@@ -122,4 +185,4 @@ def test_patroni_never_has_two_primaries():
         second.sql("insert into orders values (2)")
         wait_for_rows(members, 2)
         assert primary_of(members) is second
-        assert cluster.client("get", "/service/shop/leader").stdout.decode().strip() == second.name
+        assert leader_key(cluster) == second.name

@@ -21,7 +21,7 @@ from system.docs.pages import Finding, all_pages
 from harness import REPOSITORY, graftd
 
 CHECKS = ("links", "flags", "commands")
-PAGE_TIMEOUT_S = 120
+PAGE_TIMEOUT_S = 300
 EXIT_SKIPPED = 77
 
 

@@ -200,19 +200,19 @@ class DocumentationChecks(unittest.TestCase):
         where = self.append_block("echo no; exit 3", "<!-- run: server 127.0.0.1:1/ -->")
         self.expect(f"{where}: this server exited early with 3; output:\n    no", "commands")
 
-    def test_a_block_can_stop_the_running_servers(self):
-        server = "```shell\npython3 -m http.server --bind 127.0.0.1 8001\n```\n"
-        self.write("README.md", f"{README}\n<!-- run: server 127.0.0.1:8001/ -->\n{server}\n"
-                                "<!-- run: stop, exit 1 -->\n```shell\n: </dev/tcp/127.0.0.1/8001\n```\n")
+    def test_reports_a_situation_that_cannot_be_set_up_and_omits_its_blocks(self):
+        where = self.append_block("false", "<!-- run: given nothing -->")
         code, output = self.run_checks("commands")
-        self.assertEqual(code, 0, output)
+        if "SKIPPED" in output:
+            self.skipTest(output)
+        self.assertEqual(code, 1, output)
+        self.assertIn(f"{where}: given nothing: this block exited with 127", output)
+        self.assertIn(" 1 finding(s)", output)
 
-    def test_stopping_a_server_keeps_later_variables_and_the_directory(self):
-        server = "```shell\npython3 -m http.server --bind 127.0.0.1 8001\n```\n"
-        self.write("README.md", f"{README}\n<!-- run: server 127.0.0.1:8001/ -->\n{server}\n"
-                                "```shell\nexport WORD=later\ncd /usr\n```\n"
-                                '<!-- run: stop -->\n```shell\n[ "$WORD $PWD" = "later /usr" ]\n```\n')
-        code, output = self.run_checks("commands")
+    def test_a_block_runs_on_each_machine_that_it_names(self):
+        self.append_block('touch /etc/$HOSTNAME; ls /etc/kv? >>seen\n```\n```shell\ncat seen\n```\n'
+                          '<!-- prints -->\n```text\n/etc/kv2\n/etc/kv1', "<!-- run: given machines, on kv2 kv1 -->")
+        code, output = self.run_checks("links", "commands")
         self.assertEqual(code, 0, output)
 
     def test_a_block_cannot_modify_the_host(self):

@@ -13,7 +13,7 @@ IMAGE_BYTES_MAX = 200_000
 DOCS_PATH = re.compile(r"(?<!\]\()(?<![\w/.-])(docs/[\w/.-]+\.(?:md|png))\b")
 IMAGE_SUFFIXES = (".png", ".jpg", ".svg", ".webp", ".gif")
 TEXT_SUFFIXES = (".cpp", ".hpp", ".py", ".sh", ".js", ".mjs", ".txt", ".md", ".yaml", ".service")
-RUN_OPTIONS = {"cluster", "server", "once", "stop", "errors", "eth0", "needs", "exit", "repeat"}
+RUN_OPTIONS = {"cluster", "given", "on", "server", "once", "confirm", "errors", "eth0", "needs", "exit", "repeat"}
 
 
 def check_links(root, pages):

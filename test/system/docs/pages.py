@@ -2,12 +2,14 @@
 
 A directive is an HTML comment on the line above a code block. It controls how shells.py runs the block:
   <!-- run: cluster -->               start the tutorial's three nodes and web UI first
+  <!-- run: given SITUATION -->       first set up new machines with this trouble; see machines/situations.sh
+  <!-- run: on MACHINE... -->         run the block on each of these machines in turn
   <!-- run: server HOST:PORT/PATH --> the block keeps running; continue when that URL responds with 2xx
   <!-- run: once HOST:PORT/PATH -->   like server, but stop the block with Ctrl-C before the next one
-  <!-- run: stop -->                  first stop the page's running servers with Ctrl-C
   <!-- run: eth0 -->                  create a network interface eth0 first
   <!-- run: needs PROGRAM -->         skip the block if PROGRAM is not installed
   <!-- run: exit N -->                the block must exit with code N
+  <!-- run: confirm -->               answer "y" to the question that the block asks
   <!-- run: errors -->                the expected output includes stderr, in the order of writing
   <!-- run: repeat -->                repeat the block until its exit code and output are as expected
   <!-- excerpt: WHY -->               do not run the block, for the reason given

@@ -24,7 +24,10 @@ from system.docs.pages import Finding, Page
 from harness import REPOSITORY
 
 TUTORIAL = "docs/getting-started/tutorial.md"
+SITUATIONS = REPOSITORY / "test/system/docs/machines/situations.sh"
+ON = SITUATIONS.with_name("on")
 BLOCK_TIMEOUT_S = 30.0
+EXIT_SKIPPED = 77
 OUTPUT_LINES_MAX = 12  # lines of output shown with a finding
 
 # The script around each block. It passes exported variables and the working directory to the next block.
@@ -89,6 +92,10 @@ def is_ready(url):
                                     for member in json.loads(body)["members"])
 
 
+def responds_on(machine, url):
+    return subprocess.run([ON, machine, "curl", "-fsk", url], capture_output=True, check=False).returncode == 0
+
+
 def output_pattern(expected):
     """Compiles expected output lines to a regular expression, with "..." as a wildcard (see pages.py)."""
     lines = [r"(?:.*\n)*?" if line.strip() == "..." else
@@ -111,7 +118,7 @@ class PageRunner:
         self.environment = {"HOME": self.directory, "PATH": os.environ["PATH"] + ":/usr/sbin", "LANG": "C.UTF-8",
                             "TERM": "dumb", "TMPDIR": self.directory, "USER": "reader"}
         self.outputs = 0
-        self.servers = []  # (process, output, where) of each running `server` block
+        self.lacks_situation = False
         self.has_cluster = False
         self.has_eth0 = False
 
@@ -123,29 +130,32 @@ class PageRunner:
             if name not in ("build", ".git"):
                 os.symlink(os.path.join(self.root, name), os.path.join(self.tree, name))
 
-    def start(self, text, is_server=False):
-        """Starts a shell script. Returns the process and the path of its stdout; stderr is PATH.errors.
+    def start(self, text, is_server=False, machine=None):
+        """Starts a shell script, on `machine` if given. Returns the process and the path of its stdout.
 
-        A server does not pass on its variables and directory, because they are stale by the time it exits.
+        Its stderr is PATH.errors. A server does not pass on its variables and directory, because they are stale by the
+        time it exits.
         """
         self.outputs += 1
         output = os.path.join(self.directory, f"{self.outputs}.out")
         state = os.path.join(self.directory, "state")
         script = SHELL.format(state=state, next_state=os.devnull if is_server else state, text=text)
+        login = [ON, machine] if machine else []
         with open(output, "wb") as out, open(output + ".errors", "wb") as errors:
-            process = subprocess.Popen(["bash", "-c", script], cwd=self.tree, stdout=out,
+            process = subprocess.Popen([*login, "bash", "-c", script], cwd=self.tree, stdout=out,
                                        stderr=errors, stdin=subprocess.DEVNULL,
                                        env=self.environment, start_new_session=True)
         return process, output
 
     def run_server(self, block, where):
         """Starts a `server` or `once` block and waits until it is ready. Then stops a `once` block."""
-        process, output = self.start(block.text, is_server=True)
         options = block.run_options()
+        machine = options.get("on")
+        process, output = self.start(block.text, is_server=True, machine=machine)
         url = options.get("once") or options["server"]
         url = url if url.startswith("https://") else "http://" + url
         deadline = time.monotonic() + BLOCK_TIMEOUT_S
-        while not is_ready(url):
+        while not (responds_on(machine, url) if machine else is_ready(url)):
             if process.poll() is not None:
                 yield Finding(f"{where}: this server exited early with {process.returncode}; "
                               f"output:{last_lines(output)}")
@@ -156,14 +166,16 @@ class PageRunner:
                 return
             time.sleep(0.02)
         if "once" in options:
-            yield from self.stop_server(process, output, where)
-        else:
-            self.servers.append((process, output, where))
+            os.killpg(process.pid, signal.SIGINT)
+            yield from self.wait_for_exit(process, output, where, (0, 130, -signal.SIGINT))
 
-    def stop_server(self, process, output, where):
-        """Presses Ctrl-C in the terminal of a server, and waits until it has exited."""
-        os.killpg(process.pid, signal.SIGINT)
-        yield from self.wait_for_exit(process, output, where, (0, 130, -signal.SIGINT))
+    def set_up(self, situation, where):
+        """Replaces the machines by new ones in this situation, and notes whether its blocks can run."""
+        process, output = self.start(f". {SITUATIONS}\ngiven {situation}")
+        yield from self.wait_for_exit(process, output, f"{where}: given {situation}", (0, EXIT_SKIPPED))
+        if process.returncode == EXIT_SKIPPED:
+            print(f"SKIPPED: {where} and the following blocks:{last_lines(output)}", file=sys.stderr)
+        self.lacks_situation = process.returncode != 0
 
     def start_cluster(self):
         """Starts the tutorial's server blocks."""
@@ -186,19 +198,21 @@ class PageRunner:
             yield Finding(f"{where}: this block exited with {code}, expected {expected_codes[0]}; output:"
                           f"{last_lines(output)}")
 
-    def run(self, block, where, expected):
+    def run(self, block, where, expected, machine):
         """Calls run_once(), and for a `repeat` block does so until that has no finding or the time is up."""
         deadline = time.monotonic() + BLOCK_TIMEOUT_S
-        found = list(self.run_once(block, where, expected))
+        found = list(self.run_once(block, where, expected, machine))
         while found and "repeat" in block.run_options() and time.monotonic() < deadline:
             time.sleep(0.2)
-            found = list(self.run_once(block, where, expected))
+            found = list(self.run_once(block, where, expected, machine))
         yield from found
 
-    def run_once(self, block, where, expected):
+    def run_once(self, block, where, expected, machine):
         """Runs a block to completion. `expected` is the Block with its expected output, or None."""
         redirection = "exec 2>&1\n" if "errors" in block.run_options() else ""
-        process, output = self.start(redirection + block.text)
+        if "confirm" in block.run_options():
+            redirection += "exec <<<y\n"
+        process, output = self.start(redirection + block.text, machine=machine)
         found = list(self.wait_for_exit(process, output, where, [int(block.run_options().get("exit") or 0)]))
         yield from found
         if not found and expected and not output_pattern(expected.lines).fullmatch(read_output(output)):
@@ -212,6 +226,10 @@ class PageRunner:
             if block.language != "shell" or block.directive_argument("excerpt") is not None:
                 continue
             where = f"{page.path}:{block.line}"
+            if situation := block.run_options().get("given"):
+                yield from self.set_up(situation, where)
+            if self.lacks_situation:
+                continue
             if (program := block.run_options().get("needs")) and not shutil.which(program):
                 print(f"SKIPPED: {where}: {program} is not installed", file=sys.stderr)
                 continue
@@ -221,8 +239,6 @@ class PageRunner:
                     print(f"SKIPPED: {where} and the following blocks: `ip link` cannot create a veth pair",
                           file=sys.stderr)
                     return
-            while "stop" in block.run_options() and self.servers:
-                yield from self.stop_server(*self.servers.pop())
             if "cluster" in block.run_options() and not self.has_cluster:
                 yield from self.start_cluster()
             if {"server", "once"} & set(block.run_options()):
@@ -230,7 +246,8 @@ class PageRunner:
                 continue
             following = page.blocks[number + 1:number + 2]
             expected = [candidate for candidate in following if candidate.directive_argument("prints") is not None]
-            yield from self.run(block, where, expected[0] if expected else None)
+            for machine in block.run_options().get("on", "").split() or [None]:
+                yield from self.run(block, where, expected[0] if expected else None, machine)
 
 
 def read_output(output):

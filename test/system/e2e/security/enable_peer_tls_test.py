@@ -1,4 +1,4 @@
-"""Follows "Enabling peer TLS under `graftd etcd`" in docs/operations/tls-files.md."""
+"""Follows "Enabling peer TLS under `graftd etcd`" in docs/operations/tls.md."""
 
 import unittest
 
