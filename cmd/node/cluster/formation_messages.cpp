@@ -314,7 +314,8 @@ constexpr Text texts[] = {
      &Facts::always,
      "no leader, and the force flag was ignored",
      "{force} was set at an earlier start and has no effect now; if the other members are "
-     "permanently lost, restart this one with {confirm}={cluster}"},
+     "permanently lost, restart this one with {confirm}={cluster}, which loses the writes that "
+     "only they have"},
     {Rule::outdated,
      &Facts::always,
      refusal,
@@ -432,7 +433,9 @@ Explanation template_for(const formation::Decision& decision,
   const std::string message = options.policy.etcd_log_lines
                                   ? "the member has been permanently removed from the cluster"
                                   : std::string(removal);
-  const int exit_code = facts.has_join_flag && !view.is_running ? exit_rejected : 0;
+  // etcd exits with 0 whenever it learns of its removal.
+  const bool is_failed_start = !view.is_running && options.policy.joins_freely;
+  const int exit_code = is_failed_start ? exit_rejected : 0;
   return {message,
           "{name} was removed from cluster {cluster} (" + std::string(text->detail) +
               "), and is exiting; to rejoin, {replace}; {keep}",

@@ -126,6 +126,16 @@ class Members(unittest.TestCase):
             remaining.kill()
             self.assertEqual(removed.process.wait(20), 0)
 
+    def test_a_member_that_was_removed_while_it_was_down_is_not_restarted_by_systemd(self):
+        with Cluster(3) as cluster:
+            removed = cluster.start().nodes[0]  # The first node has no -join.
+            cluster.client("leader", "transfer", cluster.nodes[1].id).check_returncode()
+            removed.terminate()
+            cluster.client("members", "remove", removed.id).check_returncode()
+            for _ in range(2):  # It may learn of its removal only after it has begun to serve.
+                code = run_graftd(*removed.command()[1:]).returncode
+            self.assertEqual(code, 4)
+
     def test_M2_a_leader_that_removes_itself_responds_and_exits(self):
         with Cluster(5) as cluster:
             cluster.start()
