@@ -52,12 +52,19 @@ std::string find_file_in_fence(const std::string& member_directory) {
   return "";
 }
 
-// A file that cannot be examined counts, so that reading it reports the reason.
 bool has_unfenced_database(const std::string& member_directory) {
-  std::error_code ignored;
-  return !has_fence(member_directory) &&
-         files::status(files::path(member_directory) / database_file, ignored).type() !=
-             files::file_type::not_found;
+  const std::string database = files::path(member_directory) / database_file;
+  const FileDescriptor file(open(database.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
+  if (!file && (errno == ENOENT || errno == ENOTDIR)) {
+    return false;
+  }
+  std::string header(fence_header.size(), '\0');
+  if (!file || read(file.get(), header.data(), header.size()) < 0) {
+    throw StoreError(fmt::format("cannot read {}: {}; check the disk, and the owner of that file",
+                                 database,
+                                 std::generic_category().message(errno)));
+  }
+  return header != fence_header;
 }
 
 void fence(DataDirectory& directory) {

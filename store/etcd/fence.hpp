@@ -32,7 +32,8 @@ bool has_fence(const std::string& member_directory);
 // Returns the path of a snapshot that has replaced the fence, or an empty string.
 std::string find_file_in_fence(const std::string& member_directory);
 
-// Returns true if `member_directory` has a database on which etcd would start.
+// Returns true if `member_directory` has a database on which etcd would start. Throws StoreError if
+// the file in its place cannot be read, because it may just as well be the fence.
 bool has_unfenced_database(const std::string& member_directory);
 
 // Puts up the fence, and keeps etcd's database as `fenced_database_file`. Durable on return; after

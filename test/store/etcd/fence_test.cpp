@@ -87,6 +87,17 @@ TEST_CASE("a directory that etcd has never used is fenced too") {
   CHECK_FALSE(directory.contains(fenced_database_file));
 }
 
+TEST_CASE("a fence that cannot be read is not taken for a database of etcd") {
+  const test::ScratchDirectory scratch;
+  DataDirectory directory(scratch / "member");
+  fence(directory);
+  std::filesystem::remove(directory.path_of(database_file));
+  // Reading the start of this file fails with EIO.
+  std::filesystem::create_symlink("/proc/self/mem", directory.path_of(database_file));
+  CHECK_THROWS_WITH_AS(
+      has_unfenced_database(directory.path()), doctest::Contains("Input/output error"), StoreError);
+}
+
 TEST_CASE("a fence that fails leaves etcd's database in place") {
   for (const char* obstacle : {"snap/db.etcd/file", "snap/db.new/file"}) {
     EtcdMember member;
