@@ -5,10 +5,10 @@
 
 namespace graftd::auth {
 
-// Hashes get about a tenth of a core that another thread wants, so they yield but do not starve.
+// The threads have the normal priority, because logins would otherwise time out on a busy core.
 HashQueue::HashQueue(std::size_t threads) {
   while (workers_.size() < threads) {
-    workers_.emplace_back(net::Worker::Options{.thread_name = "graftd-secrets", .niceness = 10});
+    workers_.emplace_back(net::Worker::Options{.thread_name = "graftd-secrets"});
   }
 }
 

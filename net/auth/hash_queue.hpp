@@ -10,7 +10,7 @@
 
 namespace graftd::auth {
 
-// Runs slow password hashes on background threads of low priority, which clients share as FairQueue
+// Runs slow password hashes on background threads, which clients share as FairQueue
 // describes. Thread-safe.
 class HashQueue {
  public:

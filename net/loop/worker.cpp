@@ -2,8 +2,6 @@
 
 #include "net/loop/thread.hpp"
 
-#include <tuple>
-#include <unistd.h>
 #include <utility>
 
 namespace graftd::net {
@@ -51,9 +49,7 @@ bool Worker::sleep_for(std::chrono::milliseconds duration) {
   return !wakeup_.wait_for(lock, duration, [this] { return stopping_; });
 }
 
-// On Linux, the nice value belongs to the calling thread. Raising it cannot fail.
 void Worker::run() {
-  std::ignore = ::nice(options_.niceness);
   while (const Task task = next_task()) {
     task();
   }

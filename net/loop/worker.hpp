@@ -48,7 +48,6 @@ class Worker {
     // The limit on all queued tasks plus the running one.
     std::size_t max_unfinished = unlimited;
     Scheduling scheduling = Scheduling::strict;
-    int niceness = 0;  // Is added to the thread's nice value; see nice(2).
   };
 
   // Creates an idle worker. Its thread starts with the first submit().

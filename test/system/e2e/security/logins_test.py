@@ -86,6 +86,16 @@ class HostileLogins(unittest.TestCase):
                     self.assertEqual([send(node, "POST", "/v1/login", credentials()).status for _ in range(3)],
                                      [200] * 3)
 
+    def test_passwords_are_hashed_at_normal_priority_so_that_a_busy_core_starves_no_login(self):
+        with Cluster(1) as cluster:
+            (node,) = cluster.start().nodes
+            for arguments in ("user set ann observe", "user password ann"):
+                cluster.client(*arguments.split(), stdin=PASSWORD).check_returncode()
+            threads = [int(path.parent.name) for path in pathlib.Path(f"/proc/{node.process.pid}/task").glob("*/comm")
+                       if path.read_text(encoding="utf-8") == "graftd-secrets\n"]
+            self.assertEqual({os.getpriority(os.PRIO_PROCESS, thread) for thread in threads},
+                             {os.getpriority(os.PRIO_PROCESS, node.process.pid)})
+
     def test_a_flood_of_denials_is_counted_and_hides_no_failed_login(self):
         with Cluster(1, secure=True) as cluster:
             node = start_with_password(cluster)
