@@ -3,6 +3,8 @@
 #include "viz/health/timeline/format.hpp"
 #include "viz/health/timeline/render.hpp"
 
+#include <boost/range/adaptor/reversed.hpp>
+
 #include <algorithm>
 #include <map>
 #include <set>
@@ -183,7 +185,7 @@ std::vector<HealthyPeriod> list_healthy_periods(const Timeline& timeline) {
           {from_us, to_us, format_text("No incidents for {}.", {duration_span(to_us - from_us)})});
     }
   };
-  for (const Incident& incident : timeline.incidents | std::views::reverse) {
+  for (const Incident& incident : timeline.incidents | boost::adaptors::reversed) {
     add_period(incident.from_us);
     from_us = std::max(from_us, incident.to_us.value_or(timeline.now.at_us));
   }

@@ -2,6 +2,8 @@
 
 #include "viz/health/timeline/format.hpp"
 
+#include <boost/range/adaptor/reversed.hpp>
+
 #include <algorithm>
 #include <array>
 #include <optional>
@@ -20,7 +22,8 @@ const Observation* find_impairment(const Records& records,
                                    const std::string& member,
                                    Impaired::Kind kind,
                                    std::int64_t at_us) {
-  for (const Observation& each : records.observations.between(0, at_us) | std::views::reverse) {
+  for (const Observation& each :
+       records.observations.between(0, at_us) | boost::adaptors::reversed) {
     if (each.member != member) {
       continue;
     }
@@ -121,7 +124,7 @@ std::optional<Cause> stalled_process(const Failure& failure, const Records& reco
   for (const std::string& member : failure.suspects()) {
     for (const Observation& each :
          records.observations.between(0, at_us + records.election_timeout_us) |
-             std::views::reverse) {
+             boost::adaptors::reversed) {
       const auto* stall = std::get_if<Stalled>(&each.body);
       if (stall != nullptr && each.member == member &&
           each.mark.at_us + stall->duration_us > at_us) {

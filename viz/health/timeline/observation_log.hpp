@@ -2,11 +2,12 @@
 
 #include "viz/health/timeline/observation.hpp"
 
+#include <boost/range/iterator_range_core.hpp>
+
 #include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <map>
-#include <ranges>
 #include <string>
 #include <utility>
 
@@ -18,7 +19,7 @@ class ObservationLog {
  public:
   static constexpr std::size_t observations_max = 5000;
 
-  using Range = std::ranges::subrange<std::deque<Observation>::const_iterator>;
+  using Range = boost::iterator_range<std::deque<Observation>::const_iterator>;
 
   void add(Observation observation);
   // Records that one event of the EventGap with the evidence `gap` has arrived after all.

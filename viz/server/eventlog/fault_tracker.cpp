@@ -2,12 +2,12 @@
 
 #include "core/text/list_text.hpp"
 
+#include <boost/range/adaptor/reversed.hpp>
 #include <fmt/core.h>
 
 #include <algorithm>
 #include <array>
 #include <cstdlib>
-#include <ranges>
 #include <string_view>
 
 namespace graftd::viz::eventlog {
@@ -200,7 +200,7 @@ void FaultTracker::explain(diagnosis::Finding& finding) const {
     return;
   }
   const diagnosis::NameSet members(finding.members.begin(), finding.members.end());
-  for (const Injection& injection : injections_ | std::views::reverse) {
+  for (const Injection& injection : injections_ | boost::adaptors::reversed) {
     const bool is_signal = injection.kind == "kill" || injection.kind == "pause";
     if (is_signal ? injection.members != members : !injection.members.empty()) {
       continue;

@@ -1,7 +1,9 @@
 #include "test/simulation/simulator/timeline/ground_truth.hpp"
 
+#include <boost/algorithm/cxx11/any_of.hpp>
+#include <boost/range/irange.hpp>
+
 #include <algorithm>
-#include <ranges>
 #include <utility>
 
 namespace graftd::sim {
@@ -99,7 +101,7 @@ void FaultSampler::sample_links(std::size_t server) {
   const auto is_cut = [&](std::size_t other) {
     return cluster_.network.is_cut(server, other) || cluster_.network.is_cut(other, server);
   };
-  if (std::ranges::any_of(std::views::iota(std::size_t{0}, cluster_.nodes.size()), is_cut)) {
+  if (boost::algorithm::any_of(boost::irange(cluster_.nodes.size()), is_cut)) {
     record_fault(server, ServerFault::link_cut);
   }
   if (2 * std::ranges::count_if(voters_, is_cut) >= std::ssize(voters_)) {

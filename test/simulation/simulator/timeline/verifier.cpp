@@ -308,10 +308,13 @@ class Verifier {
     const Duration to =
         elected != incident.steps.end() ? to_sim_time(elected->at_us) : end_of(incident);
     const auto is_true = [&](const Faults& faults, Duration until) {
-      const std::size_t count = incident.kind.starts_with("leader-") ? 1 : incident.members.size();
-      return std::ranges::any_of(
-          incident.members | std::views::take(count),
-          [&](const std::string& member) { return confirm(member, faults, from, until); });
+      const auto has_fault = [&](const std::string& member) {
+        return confirm(member, faults, from, until);
+      };
+      if (incident.kind.starts_with("leader-")) {
+        return !incident.members.empty() && has_fault(incident.members.front());
+      }
+      return std::ranges::any_of(incident.members, has_fault);
     };
     if (const auto kind = faults_by_kind.find(incident.kind); kind != faults_by_kind.end()) {
       expect(is_true(kind->second, end_of(incident)), "the kind is false", incident);
