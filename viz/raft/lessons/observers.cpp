@@ -118,7 +118,7 @@ void StepReport::on_hold(const Packet& packet) {
 }
 
 void StepReport::on_crash(const NodeId& id) {
-  add(fmt::format("{} crashes. Only its disk survives.", id.text));
+  add(fmt::format("{} crashes, and loses all that was only in its memory.", id.text));
 }
 
 void StepReport::on_pause(Duration duration) {

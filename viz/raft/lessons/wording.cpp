@@ -429,6 +429,9 @@ ResponseWording word_response(const kv::Request& request, const kv::Response& re
                      return ResponseWording{
                          "OK", "session " + kv::session_id(open->nonce, applied.index)};
                    }
+                   if (std::holds_alternative<kv::TransferRequest>(request)) {
+                     return ResponseWording{"OK"};
+                   }
                    return ResponseWording{"OK", fmt::format("entry {}", applied.index.value)};
                  },
                  [](const kv::GetResponse& get) {
