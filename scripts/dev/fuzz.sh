@@ -6,7 +6,6 @@
 #   NAME          http (HTTP requests), etcd (etcd requests), frames (peer streams), rows (stored
 #                 rows), events (vizor's input), backup (snapshot files), wal (etcd's log) or
 #                 segment (archives and stored values); default: all
-# The preset `fuzz` uses -O0, which builds quickly but runs slowly. Change it to -O1 for long runs.
 set -u
 repository=$(cd "$(dirname "$0")/../.." && pwd) || exit 1
 cd "$repository" || exit 1
