@@ -15,6 +15,7 @@ import re
 import subprocess
 import sys
 import tempfile
+from unittest import SkipTest
 
 from system.docs import flags, links
 from system.docs.pages import Finding, all_pages
@@ -40,15 +41,20 @@ def sandbox_command():
 
 
 def run_page(command, root, program, page):
-    """Runs the shell blocks of one page under the `command` prefix and returns the Findings."""
+    """Runs the shell blocks of one page under the `command` prefix and returns the Findings.
+
+    Raises SkipTest if there is no finding, but this machine cannot set up one of the page's situations.
+    """
     with tempfile.TemporaryDirectory(prefix="graftd-docs-") as directory:
         result = subprocess.run(
             [*command, sys.executable, "-m", "system.docs.shells", "--root", root,
              "--graftd", program, "--directory", directory, page.path], cwd=REPOSITORY / "test", capture_output=True,
             text=True, stdin=subprocess.DEVNULL, timeout=PAGE_TIMEOUT_S, check=False)
-    print(result.stderr if result.returncode == 0 else "", end="")
-    if result.returncode != 0:
+    if result.returncode == EXIT_SKIPPED and not result.stdout:
+        raise SkipTest(result.stderr)
+    if result.returncode not in (0, EXIT_SKIPPED):
         return [Finding(f"{page.path}:1: its blocks could not be run: {result.stderr.strip()}")]
+    print(result.stderr, end="")
     # Indented lines are the output of a block and belong to the preceding finding.
     return [Finding(text) for text in re.split(r"\n(?! )", result.stdout.rstrip()) if text]
 
@@ -58,12 +64,17 @@ def has_commands(page):
 
 
 def run_commands(options, pages):
-    """Runs the shell blocks of the pages. Returns the Findings, or None if no sandbox is available."""
+    """Runs the shell blocks of the pages. Returns the Findings, and the reasons why pages were skipped."""
     command = sandbox_command()
     if command is None:
-        return None
-    return [finding for page in filter(has_commands, pages)
-            for finding in run_page(command, options.root, options.graftd, page)]
+        return [], ["SKIPPED: `unshare` cannot create namespaces here; run this as root, or allow user namespaces"]
+    found, skipped = [], []
+    for page in filter(has_commands, pages):
+        try:
+            found += run_page(command, options.root, options.graftd, page)
+        except SkipTest as reason:
+            skipped.append(str(reason))
+    return found, skipped
 
 
 def main():
@@ -82,20 +93,16 @@ def main():
         return 2
     pages = all_pages(options.root)
     chosen = [page for page in pages if not names or any(name in page.path for name in names)]
-    found, skipped = [], False
+    found, skipped = [], []
     if "links" in checks:
         found += links.findings(options.root, pages)
     if "flags" in checks:
         found += flags.findings(options.root, pages, options.graftd)
     if "commands" in checks:
-        command_findings = run_commands(options, chosen)
-        skipped = command_findings is None
-        found += command_findings or []
-    for finding in found:
-        print(finding)
-    if skipped:
-        print("docs: SKIPPED: the commands in the documentation were not run: `unshare` cannot create "
-              "namespaces here; run this as root, or allow user namespaces")
+        command_findings, skipped = run_commands(options, chosen)
+        found += command_findings
+    for line in [*found, *skipped]:
+        print(line)
     print(f"docs: {', '.join(checks)} of {len(chosen)} pages: {len(found)} finding(s)")
     return 1 if found else EXIT_SKIPPED if skipped else 0
 

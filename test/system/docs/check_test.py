@@ -203,8 +203,6 @@ class DocumentationChecks(unittest.TestCase):
     def test_reports_a_situation_that_cannot_be_set_up_and_omits_its_blocks(self):
         where = self.append_block("false", "<!-- run: given nothing -->")
         code, output = self.run_checks("commands")
-        if "SKIPPED" in output:
-            self.skipTest(output)
         self.assertEqual(code, 1, output)
         self.assertIn(f"{where}: given nothing: this block exited with 127", output)
         self.assertIn(" 1 finding(s)", output)

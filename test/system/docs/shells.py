@@ -119,6 +119,7 @@ class PageRunner:
                             "TERM": "dumb", "TMPDIR": self.directory, "USER": "reader"}
         self.outputs = 0
         self.lacks_situation = False
+        self.has_skipped = False  # whether this machine could not set up some situation
         self.has_cluster = False
         self.has_eth0 = False
 
@@ -174,6 +175,7 @@ class PageRunner:
         process, output = self.start(f". {SITUATIONS}\ngiven {situation}")
         yield from self.wait_for_exit(process, output, f"{where}: given {situation}", (0, EXIT_SKIPPED))
         if process.returncode == EXIT_SKIPPED:
+            self.has_skipped = True
             print(f"SKIPPED: {where} and the following blocks:{last_lines(output)}", file=sys.stderr)
         self.lacks_situation = process.returncode != 0
 
@@ -275,7 +277,7 @@ def main():
     runner = PageRunner(options.root, options.graftd, options.directory)
     for finding in runner.run_page(Page(options.root, options.page)):
         print(finding, flush=True)
-    return 0
+    return EXIT_SKIPPED if runner.has_skipped else 0
 
 
 if __name__ == "__main__":

@@ -76,15 +76,17 @@ bool check_clusters(Evaluation& evaluation) {
   if (clusters.size() < 2) {
     return false;
   }
-  evaluation.add(
-      {.cause = CauseCode::cluster_id_mismatch,
-       .severity = Severity::critical,
-       .members = dissenters(clusters),
-       .explanation = fmt::format("These members belong to different clusters: {}.",
-                                  describe_values(clusters)),
-       .consequence = "The clusters do not share their keys, so a client that uses both sees "
+  evaluation.add({.cause = CauseCode::cluster_id_mismatch,
+                  .severity = Severity::critical,
+                  .members = dissenters(clusters),
+                  .explanation = fmt::format("These members belong to different clusters: {}.",
+                                             describe_values(clusters)),
+                  .consequence =
+                      "The clusters do not share their keys, so a client that uses both sees "
                       "data come and go.",
-       .advice = "Give each client, including this one, the addresses of only one cluster."});
+                  .advice = "Give each client, including this one, the addresses of only one "
+                            "cluster. If these members should be one cluster, merge them first, as "
+                            "docs/operations/disaster-recovery.md describes."});
   return true;
 }
 
