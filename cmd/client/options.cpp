@@ -257,13 +257,15 @@ void declare_other_flags(cli::Command& command, Flags& flags) {
         .placeholder("ROLE,...");
   }
   if (is_one_of(command, {"put", "get", "del", "bench"})) {
+    // GRAFTD_VIZOR is meant for nodes. The check is only valid if every writer of a key reports.
     command
         .option("vizor",
                 options.vizor_url,
                 "report requests and responses to this vizor (http://host:8090), which checks "
                 "them for linearizability",
                 parse_vizor_url)
-        .placeholder("URL");
+        .placeholder("URL")
+        .without_env_var();
   }
   if (is_one_of(command, {"bench"})) {
     bench::declare_flags(command, options.bench);

@@ -76,6 +76,13 @@ TEST_CASE("invalid flag values are rejected with an explanation") {
   CHECK(usage_error({"get", "-o", "xml"}) == "-o: \"xml\" is not one of text, json, raw");
 }
 
+TEST_CASE("the nodes' GRAFTD_VIZOR does not make a client report its operations") {
+  const Variables variables = {{"GRAFTD_VIZOR", "http://127.0.0.1:8090"}};
+  const Args put = {"put", "a", "b"};
+  CHECK(parse_options_for<Options>(declare_command, "client", put, variables).vizor_url == "");
+  CHECK(parse_client_options({"-vizor=http://127.0.0.1:8090", "put", "a", "b"}).vizor_url != "");
+}
+
 TEST_CASE("a subcommand rejects flags that do not apply to it, and its help omits them") {
   CHECK(usage_error({"put", "a", "-local"}) == "");  // Here -local is the value.
   CHECK(usage_error({"-local", "put", "a", "b"}) == "-local does not apply to put");
