@@ -226,6 +226,19 @@ export class Timeline {
   incidentAt(at) {
     return this.incidents.find(({ from, to }) => from <= at && at <= (to ?? Infinity));
   }
+
+  /**
+   * Returns the incident that ended last before a time, or a worse one that overlapped it.
+   * @param {number} at µs
+   * @returns {Incident|undefined}
+   */
+  incidentBefore(at) {
+    const endOf = (/** @type {Incident} */ { to }) => to ?? Infinity;
+    const ended = this.incidents.filter((incident) => endOf(incident) < at);
+    ended.sort((a, b) => endOf(b) - endOf(a));
+    const overlapping = ended.filter((incident) => endOf(incident) >= ended[0].from);
+    return overlapping.find(({ level }) => level === "bad") ?? ended[0];
+  }
 }
 
 /**

@@ -71,8 +71,7 @@ export class HealthView extends HTMLElement {
   drawIncident(timeline) {
     const at = summaryOf(timeline)?.at || Infinity;
     const current = timeline.incidentAt(at);
-    const begun = timeline.incidents.filter(({ from }) => from <= at);
-    const [earlier] = begun.sort((a, b) => (b.to ?? Infinity) - (a.to ?? Infinity));
+    const earlier = timeline.incidentBefore(at);
     const incident = [current, earlier].find((each) => each && !isFormation(each));
     let text = plainText(summaryOf(timeline)?.facts);
     if (incident) {

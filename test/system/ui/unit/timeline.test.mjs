@@ -18,6 +18,15 @@ const timelineOf = (input) => {
 const titleOf = (timeline) => summaryOf(timeline)?.title.flat()
   .map((part) => (typeof part === "string" ? part : part.t)).join("");
 
+test("the incident before a time is the one that ended last, or a worse one during it", () => {
+  const incident = (id, from, to, level) => ({ ...idle.incidents[0], id, from, to, level });
+  const timeline = timelineOf({ incidents: [incident("later", 70, 80, "warn"),
+    incident("quorum", 42, 50, "bad"), incident("down", 40, 51, "warn"),
+    incident("short", 15, 20, "warn"), incident("long", 10, 30, "warn")] });
+  assert.deepEqual([5, 35, 60, 90].map((at) => timeline.incidentBefore(at)?.id),
+    [undefined, "long", "quorum", "later"]);
+});
+
 test("an update replaces the fields that it contains and merges incidents", () => {
   const timeline = timelineOf(idle);
   const [newest, older] = idle.incidents;
