@@ -35,8 +35,10 @@ fuzz_one() {
   local corpus=build/fuzz/corpus-$1
   mkdir -p "$new_inputs" "$corpus"
   tar -xzf "test/stress/fuzz/corpus/$name.tar.gz" -C "$corpus" || return 1
+  # A search for leaks after each input and the entropic schedule would take 90% of the etcd fuzzer's time.
+  # Leaks are still reported when the fuzzer exits.
   if "build/fuzz/test/stress/fuzz/fuzz_$name" -max_total_time="$seconds" -timeout=5 -rss_limit_mb=1024 \
-    -max_len=4096 -artifact_prefix="build/fuzz/found/$name-" -print_final_stats=1 \
+    -detect_leaks=0 -entropic=0 -max_len=4096 -artifact_prefix="build/fuzz/found/$name-" -print_final_stats=1 \
     "$new_inputs" "$corpus" >"$log" 2>&1; then
     echo "fuzz: $name: $(sed -n 's/^stat::number_of_executed_units: *//p' "$log") inputs," \
       "$(sed -n 's/.*cov: \([0-9]*\).*/\1/p' "$log" | tail -n 1) edges, nothing found"
