@@ -222,8 +222,8 @@ cli::CommandSpec revert_spec() {
               "EndpointSlices whose owner is live return only with -exact. The preview lists the "
               "keys that are unsafe to write as skipped. A key is also skipped if it changes after "
               "the preview. The exit code is 1 then, or if a missing Secret or namespace cannot "
-              "return, or an object is still being deleted. An interrupted revert can be run "
-              "again.",
+              "return, or an object is still being deleted. After an interruption, run it again "
+              "with the revision that the preview printed, not with an age.",
           .examples =
               "graftd client revert app/ jobs/ -to 10m\n"
               "graftd client revert -exact app/color -to 4711\n"

@@ -99,7 +99,7 @@ constexpr Text texts[] = {
      misplaced,
      "the cluster has registered {name} at {address}, where this node cannot be reached{failures}; "
      "it may run on a copy, so it takes no part; only if the member has moved and the original is "
-     "gone for good, restart it with its new address in {raddr}, the current addresses of all "
+     "gone for good, restart it with its new address in {raddr}, the current {listed} of all "
      "members in {list}, and {moved_from}={address}; if the original has run since this copy was "
      "made, copy its directory again first"},
     {Rule::move,
@@ -486,6 +486,7 @@ Explanation explain(const formation::Decision& decision,
       fmt::arg("errors", errors_or_default),
       fmt::arg("failures", failures),
       fmt::arg("list", options.name_of(Setting::peers)),
+      fmt::arg("listed", options.policy.joins_freely ? "client addresses" : "peer URLs"),
       fmt::arg("members", fmt::to_string(fmt::join(decision.members, ","))),
       fmt::arg("best", best),
       fmt::arg("raddr", options.name_of(Setting::raddr)),
