@@ -106,7 +106,7 @@ constexpr std::string_view format_prefix = "graftd data directory, format ";
 
 // The end of every message about stored data that fails verification.
 constexpr const char* damage_advice =
-    ". Nothing was changed. The node cannot start, because it may have lost acknowledged writes. "
+    ". Nothing was deleted. The node cannot start, because it may have lost acknowledged writes. "
     "If the other members have a quorum, remove this member, move its data directory aside and add "
     "it again. Otherwise, export another member; if none is undamaged, `graftd export -salvage` "
     "recovers what is intact";

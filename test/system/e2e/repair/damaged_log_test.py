@@ -169,7 +169,7 @@ class DamagedLog(unittest.TestCase):
         overwrite(member.file("state.db"))  # It has no snapshot yet, so only the log names the other members.
         before = stored_files(member)
         member.boot().wait_exit()
-        self.assertIn("Nothing was changed", member.last_log())
+        self.assertIn("Nothing was deleted", member.last_log())
         self.assertTrue(stored_files(member) == before)
 
     def test_a_member_that_has_lost_its_users_answers_503_until_it_knows_them(self):
