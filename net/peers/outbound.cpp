@@ -160,8 +160,10 @@ void OutboundLink::dial() {
   schedule(limits_.connect_timeout, [](OutboundLink& link) {
     if (link.stream_) {
       link.fail(DialError::tls_timeout, "TLS handshake timeout");
-    } else {
+    } else if (link.socket_.is_open()) {
       link.fail(DialError::other, "connection timeout");
+    } else {
+      link.fail(DialError::other, "DNS lookup timeout");
     }
   });
   resolve();

@@ -7,6 +7,7 @@ import random
 import shutil
 import signal
 import socket
+import subprocess
 import unittest
 
 from harness import Cluster, Node, Ports, http_addresses, in_own_network, run_graftd, wait_until
@@ -143,6 +144,17 @@ class Names(unittest.TestCase):
         for node in moved:
             self.start(node, "127.0.0.2")
         wait_until("a write", lambda: unmoved.put("k", "v").status == 200)
+
+    @in_own_network
+    def test_a_lookup_that_hangs_is_not_reported_as_a_connection_timeout(self):
+        self.form()
+        leader = self.cluster.wait_leader()
+        silent = pathlib.Path(self.cluster.directory, "silent")
+        os.mkfifo(silent)
+        subprocess.run(["nsenter", "--mount", f"--target={leader.process.pid}",
+                        "mount", "--bind", silent, "/etc/hosts"], check=True)
+        next(node for node in self.cluster.nodes if node is not leader).kill()
+        wait_until("the reason", lambda: "DNS lookup timeout" in leader.stderr())
 
     @in_own_network
     def test_a_copy_with_the_same_name_exits_while_the_original_answers(self):
