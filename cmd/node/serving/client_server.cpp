@@ -468,12 +468,7 @@ void HttpRouter::handle_api_request(const AuthContextPtr& auth_context,
       [this, account, meter, route = std::move(call.route), respond = std::move(respond)](
           const replica::ClientResponse& result) {
         if (std::holds_alternative<kv::StatusResponse>(result.body)) {
-          node_info_.watches = account->budget().stats().used.watches;
-          node_info_.health = callbacks_.health(false);
-          node_info_.full_health = callbacks_.health(true);
-          if (is_trace_automatic_ && authorizer_.current_state().revision != Revision{}) {
-            report_lowered_trace(node_info_);
-          }
+          update_status(account->budget());
         }
         respond(render_for_connection(*account, *meter, route, result, node_info_));
       };
@@ -484,6 +479,16 @@ void HttpRouter::handle_api_request(const AuthContextPtr& auth_context,
   }
   auth_context->authorize_and_send(
       *std::move(call.request), now + call.timeout, std::move(origin), std::move(done));
+}
+
+// Updates the parts of `node_info_` that only a status response shows.
+void HttpRouter::update_status(const net::ClientBudget& budget) {
+  node_info_.watches = budget.stats().used.watches;
+  node_info_.health = callbacks_.health(false);
+  node_info_.full_health = callbacks_.health(true);
+  if (is_trace_automatic_ && authorizer_.current_state().revision != Revision{}) {
+    report_lowered_trace(node_info_);
+  }
 }
 
 // Waits for an event, so that vizor needs only one request for each report of a quiet member.

@@ -164,6 +164,7 @@ class HttpRouter {
                           http::Request&& request,
                           http::Responder&& respond,
                           bool is_monitoring = false);
+  void update_status(const net::ClientBudget& budget);
   void send_events(const rest::RouteContext& route,
                    const http::Responder& respond,
                    int retries = 3);
