@@ -188,7 +188,7 @@ void print_result(const FinalState& state,
   if (losses.empty()) {
     std::cout
         << "To lose no write, stop all members and export each. Take the file with the highest "
-           "term and, among those, the highest index, and restore that one file on every member.\n";
+           "term and, among those, the highest index.\n";
   } else {
     std::cout << "This file may be incomplete, so prefer the export of an undamaged member. On "
                  "etcd, restore it with --bump-revision and --mark-compacted.\n";
@@ -431,7 +431,7 @@ void add_export_command(cli::Command& graftd) {
            "From a data directory, applies the node's whole log, writes an etcd snapshot, and "
            "prints the last term and "
            "index. The directory is never modified. To lose no write, stop all members, and "
-           "restore the file with the highest term and index on every member, with `graftd "
+           "restore the file with the highest term and index, with `graftd "
            "restore` or with etcd's own etcdutl.",
        .examples = "graftd export -at 26h archive old.db\n"
                    "graftd export ~/node0 store.backup\n"

@@ -116,7 +116,7 @@ constexpr Text texts[] = {
      &Facts::was_restored,
      "waiting for a majority of the initial members",
      "{errors}; start the other members, which the backup may name instead of {list}; to restore "
-     "to fewer members, restore with -initial-cluster, or start exactly one with {force}"},
+     "to fewer members, start exactly one with {force}"},
     {Rule::await_majority,
      &Facts::has_members,
      "waiting for all initial members",

@@ -137,7 +137,8 @@ HostPort find_self_in_peers(const Options& options) {
   if (own.size() != 1) {
     throw StartupError(
         2,
-        fmt::format("-peers must list this node exactly once; its client address is {} ({} on {})",
+        fmt::format("-peers must list this node exactly once, by its client address {}, its ID {} "
+                    "or its host name {}",
                     to_string(options.http_advertised),
                     options.id.text,
                     cli::host_name()));

@@ -470,13 +470,6 @@ def restore_with_names(cluster, advice):
     cluster.boot()
 
 
-def restore_to_fewer_members(cluster, advice):
-    flag = advice.says(r"to restore to fewer members, restore with (-[\w-]+)")
-    cluster.give_up(*cluster.others(advice.member))
-    cluster.shell(advice.member.wipe().restore_command(f"{flag} {cluster.initial_cluster()}"))
-    cluster.boot()
-
-
 def restore_again(cluster, advice):
     advice.says("run it again")
     finish_restore(cluster, Advice.of_command(advice.member, advice.member.restore_command()).read("Restored "))
@@ -531,10 +524,7 @@ def restore_best_export(cluster, advice):
         position = re.search(r"term (\d+), index (\d+)", export(cluster, member)).groups()
         files[tuple(map(int, position))] = cluster.backup
     cluster.backup = files[max(files)]
-    advice.says("restore that one file on every member")
-    for member in cluster.members:
-        cluster.shell(member.wipe().restore_command())
-    cluster.form()
+    restore_cluster(cluster)
 
 
 def restore_on_etcd(cluster, advice):

@@ -88,7 +88,7 @@ class Export(ExportTestCase):
         node.kill()
         output = self.export(node)
         self.assertIn(f"The log ends at term {status['term']}, index {status['commit_index']}.", output)
-        self.assertRegex(output, "stop all members.*highest term.*highest index.*that one file on every member")
+        self.assertRegex(output, "stop all members.*highest term.*highest index")
         self.assertEqual(json.loads(self.export(node, "-json")),
                          {"cluster": status["cluster"], "term": status["term"], "index": status["commit_index"],
                           "revision": status["revision"], "keys": 40, "losses": []})
