@@ -22,11 +22,13 @@ resources:
   limits: {memory: 1Gi}
 
 # The volume of each member. An empty storageClass selects the cluster's default.
+# A StatefulSet cannot change these settings, so enlarge a volume by editing its claim.
 persistence:
   size: 10Gi
   storageClass: ""
 
 # "required" never schedules two members in one topology domain. "preferred" does so if necessary.
+# Change the mode before you add members that depend on it.
 antiAffinity:
   mode: required
   topologyKey: kubernetes.io/hostname
