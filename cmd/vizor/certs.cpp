@@ -2,26 +2,36 @@
 
 #include "cmd/cli/logging/log.hpp"
 #include "cmd/cli/parsing/environment.hpp"
+#include "cmd/cli/parsing/usage_error.hpp"
 #include "net/auth/password_hash.hpp"
 #include "net/tls/certificates.hpp"
+
+#include <fmt/core.h>
 
 #include <filesystem>
 
 namespace graftd::vizor {
 
-void resolve_client_certs(cli::CredentialFlags& flags) {
+void resolve_client_certs(cli::CredentialFlags& flags, bool is_insecure) {
   std::error_code ignored;  // apply_credentials() reports a missing file.
   if (flags.certs.empty() || !std::filesystem::exists(flags.certs + "/tls.crt", ignored)) {
     return;
   }
   const std::optional<tls::CertificateInfo> own =
       tls::Certificates({.directory = flags.certs}).own_certificate();
-  if (own && own->subject.kind == tls::Subject::Kind::client) {
-    flags.cacert = flags.certs + "/ca.crt";
-    flags.cert = flags.certs + "/tls.crt";
-    flags.key = flags.certs + "/tls.key";
-    flags.certs.clear();
+  if (!own || own->subject.kind != tls::Subject::Kind::client) {
+    return;
   }
+  if (is_insecure || std::filesystem::exists(flags.certs + "/vizor-tokens", ignored)) {
+    throw cli::UsageError(
+        fmt::format("-certs: {} is a client's directory, which implies no login, so it cannot be "
+                    "used with -insecure or a file vizor-tokens; give a server's directory",
+                    flags.certs));
+  }
+  flags.cacert = flags.certs + "/ca.crt";
+  flags.cert = flags.certs + "/tls.crt";
+  flags.key = flags.certs + "/tls.key";
+  flags.certs.clear();
 }
 
 void apply_credentials(const cli::CredentialFlags& flags,

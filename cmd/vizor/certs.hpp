@@ -6,8 +6,10 @@
 namespace graftd::vizor {
 
 // If -certs is the directory of a client, which cannot serve TLS, replaces it with the flags that
-// only present its certificate to the nodes. Throws std::runtime_error if it cannot be loaded.
-void resolve_client_certs(cli::CredentialFlags& flags);
+// only present its certificate to the nodes. That drops the login which -certs otherwise implies,
+// so this throws cli::UsageError if the user may rely on it: with -insecure or a token file there.
+// Throws std::runtime_error if the certificate cannot be loaded.
+void resolve_client_certs(cli::CredentialFlags& flags, bool is_insecure);
 
 // Applies vizor's credential flags. With -certs, loads the certificates and enables TLS in
 // `options`; `allows_plaintext` also accepts connections without TLS. Also sets the process-wide

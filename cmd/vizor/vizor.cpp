@@ -370,7 +370,7 @@ ServeConfig parse_serve_flags(ServeFlags flags, const cli::Invocation& invocatio
   if (has_cluster) {
     cli::resolve_etcdctl_flags(flags.credentials, flags.nodes, invocation.environment);
   }
-  resolve_client_certs(flags.credentials);
+  resolve_client_certs(flags.credentials, flags.insecure);
   if (!flags.credentials.user.empty() && flags.credentials.password.empty()) {
     flags.credentials.password = cli::read_password(invocation.streams, flags.credentials.user);
   }

@@ -3,6 +3,7 @@
 import gzip
 import json
 import os
+import shutil
 import struct
 import subprocess
 import unittest
@@ -108,6 +109,13 @@ class Http2(unittest.TestCase):
         with Vizor(self.cluster.directory, "serve", *flags) as vizor:
             wait_until("the members", lambda: vizor.get_json("/api/members")["members"])
         self.assertEqual(run_graftd("vizor", "serve", *flags, "-addr", "0.0.0.0:8090").returncode, 2)
+
+    def test_vizor_refuses_a_client_certificate_where_it_should_require_a_token(self):
+        certs = shutil.copytree(self.cluster.certs("admin"), f"{self.cluster.directory}/copy")
+        serve = ["vizor", "serve", "-certs", certs, "-nodes", self.cluster.endpoints()]
+        self.assertIn(b"is a client's directory", run_graftd(*serve, "-insecure", "-addr", "0.0.0.0:8090").stderr)
+        run_graftd("vizor", "token", f"{certs}/vizor-tokens", "ada", "view").check_returncode()
+        self.assertIn(b"is a client's directory", run_graftd(*serve).stderr)
 
     def grpc(self, method, body, *arguments, encoding="gzip", user="admin"):
         """Returns the header, the messages and the trailers of a call."""
