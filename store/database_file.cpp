@@ -24,7 +24,7 @@ void create_database(DataDirectory& directory,
     database.checkpoint_and_truncate_wal();
   } catch (const SqliteError& error) {
     const std::string message =
-        fmt::format("cannot write {}: {}; free space or repair the disk, and start again",
+        fmt::format("cannot write {}: {}; correct the cause, and start again",
                     directory.path_of(temp_name),
                     error.what());
     if (error.is_no_space()) {

@@ -99,12 +99,6 @@ class WorkingCopy {
 void require_complete_store(const store::DataDirectory& directory, const ExportFlags& flags) {
   Record record;
   try {
-    if (store::etcd::has_unfenced_database(directory.path())) {
-      throw std::runtime_error(
-          fmt::format("{} is a database of etcd, which may be newer than graftd's data; take a "
-                      "snapshot with etcd, or move that file away if graftd's data is current",
-                      directory.path_of(store::etcd::database_file)));
-    }
     directory.check_format();
     record = node::read_record(directory);
   } catch (const store::EarlierFormatError&) {
@@ -113,6 +107,12 @@ void require_complete_store(const store::DataDirectory& directory, const ExportF
     if (!flags.salvage) {
       throw;
     }
+  }
+  if (store::etcd::has_unfenced_database(directory.path())) {
+    throw std::runtime_error(
+        fmt::format("{} is a database of etcd, which may be newer than graftd's data; take a "
+                    "snapshot with etcd, or move that file away if graftd's data is current",
+                    directory.path_of(store::etcd::database_file)));
   }
   if (record.stage == Record::Stage::converting ||
       (record.relies_on_etcd() && !flags.salvage && !directory.contains("identity"))) {

@@ -93,7 +93,6 @@ constexpr std::string_view dispute_advice =
     "start the missing voters; if that does not help, stop all members, export each, choose the "
     "one whose data you keep, move member/state.db aside on each other one, start them all, and "
     "run `etcdctl alarm disarm` once they are repaired; if the others are gone for good, restart "
-    "the one you keep once "
-    "with --force-new-cluster, disarm the alarm, and add new members";
+    "the one you keep once with --force-new-cluster, disarm the alarm, and add new members";
 
 }  // namespace graftd

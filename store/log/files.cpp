@@ -378,10 +378,9 @@ void begin_incarnation(DataDirectory& directory, VerifiedLog& log, Incarnation m
     transaction.commit();
     write_incarnations_file(directory, identity, log.incarnations);
   } catch (const SqliteError& error) {
-    throw StoreError(
-        fmt::format("cannot write {}: {}; free space or repair the disk, and start again",
-                    directory.path_of(segment_file(segment.row.segment)),
-                    error.what()));
+    throw StoreError(fmt::format("cannot write {}: {}; correct the cause, and start again",
+                                 directory.path_of(segment_file(segment.row.segment)),
+                                 error.what()));
   }
   write_identity_file(directory, log, false);
 }

@@ -433,7 +433,7 @@ Explanation template_for(const formation::Decision& decision,
   const std::string message = options.policy.etcd_log_lines
                                   ? "the member has been permanently removed from the cluster"
                                   : std::string(removal);
-  // etcd exits with 0 whenever it learns of its removal.
+  // Only `graftd node` joins freely. `graftd etcd` always exits with 0 after a removal, like etcd.
   const bool is_failed_start = !view.is_running && options.policy.joins_freely;
   const int exit_code = is_failed_start ? exit_rejected : 0;
   return {message,

@@ -138,10 +138,11 @@ HostPort find_self_in_peers(const Options& options) {
     throw StartupError(
         2,
         fmt::format("-peers must list this node exactly once, by its client address {}, its ID {} "
-                    "or its host name {}",
+                    "or its host name {}, with port {}",
                     to_string(options.http_advertised),
                     options.id.text,
-                    cli::host_name()));
+                    cli::host_name(),
+                    options.http_advertised.port));
   }
   return own.front();
 }

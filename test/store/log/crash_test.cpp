@@ -175,8 +175,7 @@ TEST_CASE("D8: a start that cannot write fails with an explanation, and a later 
   });
   CHECK(child.exit_code == 1);
   CHECK(child.stderr_text.starts_with("cannot write " + (scratch / "data/raft.db") + ": "));
-  CHECK(child.stderr_text.find("free space or repair the disk, and start again") !=
-        std::string::npos);
+  CHECK(child.stderr_text.find("correct the cause, and start again") != std::string::npos);
   CHECK(recover_log(scratch / "data").entries.empty());
 }
 
