@@ -337,7 +337,7 @@ void RequestScheduler::start_waiting(Lane& lane) {
     const bool is_too_late = is_abandoned(lane, *next, now);
     next->call.deadline = deadline_of(lane, *next, now);
     Call call = std::move(next->call);
-    net::Charge reservation = *std::move(memory);
+    net::Charge reservation = std::move(*memory);
     next.reset();
     if (is_too_late) {
       reject_abandoned(std::move(call));

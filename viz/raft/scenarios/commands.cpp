@@ -23,7 +23,7 @@ constexpr std::size_t servers_max = 9;
 // ---- Arguments ----
 
 NodeId find_server(const Session& session, std::string_view name) {
-  const NodeId id{std::string(name)};
+  NodeId id{std::string(name)};
   if (session.cluster.contains(id)) {
     return id;
   }
@@ -41,7 +41,7 @@ NodeId take_server(const Session& session, Arguments& args) {
 }
 
 NodeId take_running_server(const Session& session, Arguments& args) {
-  const NodeId id = take_server(session, args);
+  NodeId id = take_server(session, args);
   if (!session.cluster.is_running(id)) {
     throw CommandError(fmt::format("{0} is down; first write: start {0}", id.text));
   }
@@ -147,9 +147,8 @@ std::optional<kv::SessionKey> take_session_key(Arguments& args) {
 StorageId storage_id_for(const NodeId& id) { return {digest_of(id.text).value}; }
 
 // Returns the entry that follows `last`, with its log hash.
-Entry entry_after(const Position& last, Term term, std::string payload) {
-  Entry entry{
-      .index = last.index.next(), .term = term, .log_hash = {}, .payload = std::move(payload)};
+Entry entry_after(const Position& last, Term term, const std::string& payload) {
+  Entry entry{.index = last.index.next(), .term = term, .log_hash = {}, .payload = payload};
   entry.log_hash = next_log_hash(last.log_hash, term, entry.payload);
   return entry;
 }

@@ -113,7 +113,7 @@ replica::Callbacks ScenarioCluster::make_callbacks(const NodeId& id, Server& ser
             }
           },
       .emit =
-          [this](std::vector<event::Event> events) {
+          [this](const std::vector<event::Event>& events) {
             for (const event::Event& event : events) {
               if (!std::holds_alternative<event::NodeStart>(event.body)) {  // The script shows it.
                 print_line(sim::describe(event));

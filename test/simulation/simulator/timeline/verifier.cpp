@@ -275,7 +275,8 @@ class Verifier {
     }
     // The cluster has recovered once the fault has ended and the elections that it caused are over.
     Duration recovered = *fault.to;
-    for (const auto& [term, election] : truth_.elections) {
+    for (const auto& entry : truth_.elections) {
+      const auto& election = entry.second;
       if (std::ranges::any_of(incident->steps,
                               [&](const Step& step) { return shows(step, election); })) {
         recovered = std::max(recovered, election.at);

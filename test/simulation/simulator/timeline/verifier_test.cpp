@@ -44,8 +44,9 @@ TEST_CASE("each falsification of a true timeline is detected") {
          all.moments.resize(moment_index_at(all.moments, kill.from_us) + 1);
        }},
   };
-  for (const auto& [message, falsify] : falsifications) {
-    INFO(std::string(message));
+  for (const auto& [text, falsify] : falsifications) {
+    const std::string message = text;
+    INFO(message);
     Timeline timeline = run.timeline;
     const auto kill = std::ranges::find(timeline.incidents, "leader-stopped", &Incident::kind);
     REQUIRE(kill != timeline.incidents.end());
