@@ -203,7 +203,7 @@ class LostQuorum(unittest.TestCase):
             self.assertNotEqual(survivor.status()["cluster"], old)
             self.assertIn("writes not replicated to this node are lost", survivor.stderr())
             for node in (lost.start(), also_lost.start()):
-                self.assertEqual(node.process.wait(15), 0)
+                self.assertEqual(node.process.wait(15), 4)
                 self.assertIn("node0 has replaced that cluster", node.stderr())
             members = survivor.request("GET", "/v1/members").json()["members"]
             self.assertEqual([m["id"] for m in members], [survivor.id])
