@@ -87,10 +87,8 @@ class HostileLogins(unittest.TestCase):
                                      [200] * 3)
 
     def test_passwords_are_hashed_at_normal_priority_so_that_a_busy_core_starves_no_login(self):
-        with Cluster(1) as cluster:
-            (node,) = cluster.start().nodes
-            for arguments in ("user set ann observe", "user password ann"):
-                cluster.client(*arguments.split(), stdin=PASSWORD).check_returncode()
+        with Cluster(1, secure=True) as cluster:
+            node = start_with_password(cluster)
             threads = [int(path.parent.name) for path in pathlib.Path(f"/proc/{node.process.pid}/task").glob("*/comm")
                        if path.read_text(encoding="utf-8") == "graftd-secrets\n"]
             self.assertEqual({os.getpriority(os.PRIO_PROCESS, thread) for thread in threads},
