@@ -235,9 +235,10 @@ export class Timeline {
   incidentBefore(at) {
     const endOf = (/** @type {Incident} */ { to }) => to ?? Infinity;
     const ended = this.incidents.filter((incident) => endOf(incident) < at);
-    ended.sort((a, b) => endOf(b) - endOf(a));
-    const overlapping = ended.filter((incident) => endOf(incident) >= ended[0].from);
-    return overlapping.find(({ level }) => level === "bad") ?? ended[0];
+    const [last] = ended.sort((a, b) => endOf(b) - endOf(a));
+    if (!last) return undefined;
+    const overlapping = ended.filter((incident) => endOf(incident) >= last.from);
+    return overlapping.find(({ level }) => level === "bad") ?? last;
   }
 }
 
