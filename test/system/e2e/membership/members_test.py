@@ -132,7 +132,7 @@ class Members(unittest.TestCase):
             cluster.client("leader", "transfer", cluster.nodes[1].id).check_returncode()
             removed.terminate()
             cluster.client("members", "remove", removed.id).check_returncode()
-            for _ in range(2):  # It may learn of its removal only after it has begun to serve.
+            for _ in range(2):  # The member may learn of its removal only after it has begun to serve.
                 code = run_graftd(*removed.command()[1:]).returncode
             self.assertEqual(code, 4)
 
