@@ -113,7 +113,7 @@ class Host {
 
   // Returns the identity of the calling process.
   virtual Process self() const = 0;
-  // Returns true if `process` still exists and is not a zombie.
+  // Returns true if a thread of `process` has not exited yet. Until then, its files stay open.
   virtual bool is_alive(const Process& process) const = 0;
   // Runs `watch` in a detached background process that outlives the caller, and returns that
   // process. Used to end a fault later. Throws Error if the process cannot be started.

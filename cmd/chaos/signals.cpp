@@ -7,7 +7,6 @@
 #include <boost/json/serialize.hpp>
 #include <fmt/core.h>
 
-#include <algorithm>
 #include <cstring>
 #include <signal.h>
 #include <utility>
@@ -34,15 +33,11 @@ const Process& verified_process(Host& host, const Node& node) {
 
 // A process that is writing to disk takes a moment to exit, and a node restarted in the meantime
 // would fail to bind.
-void wait_for_exit(Host& host, const Node& node) {
+void wait_for_exit(Host& host, const Process& process) {
   constexpr std::int64_t timeout_ms = 5000;
   constexpr std::int64_t poll_interval_ms = 5;
-  const auto holds_port = [&] {
-    const std::vector<Listener> listeners = host.listeners(node.address.host, node.address.port);
-    return std::ranges::count(listeners, node.local->process, &Listener::process) > 0;
-  };
   const std::int64_t deadline_ms = host.now_ms() + timeout_ms;
-  while (holds_port() && host.now_ms() < deadline_ms) {
+  while (host.is_alive(process) && host.now_ms() < deadline_ms) {
     if (host.wait_until(host.now_ms() + poll_interval_ms) == WakeReason::interrupted) {
       return;
     }
@@ -94,7 +89,7 @@ void ProcessFaults::send_and_report(const Node& node, int signal_number, FaultEv
 
 void ProcessFaults::kill(const Node& node) {
   send_and_report(node, SIGKILL, {.kind = "kill", .description = "killed " + node.name});
-  wait_for_exit(host_, node);
+  wait_for_exit(host_, node.local->process);
 }
 
 ExitCode ProcessFaults::pause(const Node& node, std::optional<Nanoseconds> duration) {

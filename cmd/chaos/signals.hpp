@@ -17,7 +17,7 @@ class ProcessFaults {
   // receives the node's events. `host` and the streams of `output` must outlive this object.
   ProcessFaults(Host& host, std::string vizor_url, Output output);
 
-  // Sends SIGKILL, and waits up to 5 seconds until the node has released its port.
+  // Sends SIGKILL, and waits up to 5 seconds until the node has exited and released its ports.
   void kill(const Node& node);
   // Sends SIGSTOP. With a `duration`, blocks for that time and then resumes the node. Returns ok,
   // or interrupted if a signal ended the pause early.

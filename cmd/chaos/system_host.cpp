@@ -41,7 +41,8 @@ std::uint64_t inode_of(const std::string& path) {
 // The fields of /proc/PID/stat that identify a process and show its state.
 struct ProcessStat {
   std::uint64_t start_time = 0;
-  char state = '?';
+  char state = '?';  // Of the main thread.
+  std::int64_t threads = 0;
 };
 
 std::optional<ProcessStat> read_process_stat(std::int64_t pid) {
@@ -55,11 +56,11 @@ std::optional<ProcessStat> read_process_stat(std::int64_t pid) {
   ProcessStat info;
   fields >> info.state;
   std::string skipped;
-  constexpr int fields_before_start = 18;
-  for (int i = 0; i < fields_before_start; ++i) {
+  constexpr int fields_before_threads = 16;
+  for (int i = 0; i < fields_before_threads; ++i) {
     fields >> skipped;
   }
-  fields >> info.start_time;
+  fields >> info.threads >> skipped >> info.start_time;
   return fields ? std::optional(info) : std::nullopt;
 }
 
@@ -156,7 +157,10 @@ Process SystemHost::self() const {
 
 bool SystemHost::is_alive(const Process& process) const {
   const std::optional<ProcessStat> info = read_process_stat(process.pid);
-  return info && info->start_time == process.start_time && info->state != 'Z';
+  if (!info || info->start_time != process.start_time) {
+    return false;
+  }
+  return info->state != 'Z' || info->threads > 1;
 }
 
 Process SystemHost::start_watcher(const std::function<void()>& watch) {

@@ -6,6 +6,7 @@
 #include "test/cmd/chaos/contains.hpp"
 
 #include <algorithm>
+#include <csignal>
 #include <filesystem>
 #include <map>
 #include <sstream>
@@ -114,6 +115,9 @@ class FakeHost : public Host {
 
   bool send_signal(const Process& process, int signal_number) override {
     signals.emplace_back(process.pid, signal_number);
+    if (signal_number == SIGKILL) {
+      listening.clear();  // /proc stops showing a process's sockets before they are closed.
+    }
     return is_alive(process);
   }
 

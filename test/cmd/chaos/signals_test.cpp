@@ -52,15 +52,15 @@ struct SignalShell {
 
 TEST_CASE("kill, pause and resume signal the process that listens on the node's HTTP port") {
   SignalShell shell;
-  const std::int64_t begin = shell.host.now_ms();
-  CHECK(shell({"kill", "-on", "node:127.0.0.1:11000"}) == 0);
-  CHECK(testing::contains(shell.out, "process fault: killed n1 (SIGKILL to process 100)"));
-  // kill waits for the port to be released, which never happens on the fake host.
-  CHECK(shell.host.now_ms() - begin >= 5000);
   CHECK(shell({"pause", "-on", "node:127.0.0.1:11000"}) == 0);
   CHECK(testing::contains(shell.out, "undo:  graftd chaos resume 127.0.0.1:11000"));
   CHECK(shell({"resume", "-on", "node:127.0.0.1:11000"}) == 0);
-  CHECK(shell.host.signals == Signals{{100, SIGKILL}, {100, SIGSTOP}, {100, SIGCONT}});
+  const std::int64_t begin = shell.host.now_ms();
+  CHECK(shell({"kill", "-on", "node:127.0.0.1:11000"}) == 0);
+  CHECK(testing::contains(shell.out, "process fault: killed n1 (SIGKILL to process 100)"));
+  // kill waits for the process to exit, which never happens on the fake host.
+  CHECK(shell.host.now_ms() - begin >= 5000);
+  CHECK(shell.host.signals == Signals{{100, SIGSTOP}, {100, SIGCONT}, {100, SIGKILL}});
 }
 
 TEST_CASE("a pause with -for resumes the node when it expires or is interrupted") {

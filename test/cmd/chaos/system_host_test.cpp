@@ -13,6 +13,7 @@
 #include <fstream>
 #include <sstream>
 #include <string>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <thread>
 #include <unistd.h>
@@ -179,6 +180,27 @@ TEST_CASE("a process is identified by its PID and its start time") {
   CHECK(host.is_alive(self));
   CHECK_FALSE(host.is_alive({.pid = self.pid, .start_time = self.start_time + 1}));
   CHECK_FALSE(host.is_alive({.pid = 1 << 30, .start_time = 1}));
+}
+
+TEST_CASE("a process is alive until its last thread has exited") {
+  SystemHost host(no_http);
+  const Process child = host.start_watcher([] {
+    std::thread([] { ::pause(); }).detach();
+    ::syscall(SYS_exit, 0);  // Ends only the main thread.
+  });
+  const auto pid = static_cast<pid_t>(child.pid);
+  // The state Z appears when the main thread has exited.
+  const std::string stat_path = "/proc/" + std::to_string(pid) + "/stat";
+  for (std::string stat; stat.find(") Z ") == std::string::npos; std::this_thread::yield()) {
+    REQUIRE(std::getline(std::ifstream(stat_path), stat));
+  }
+  CHECK(host.is_alive(child));
+
+  ::kill(pid, SIGKILL);
+  siginfo_t exit_info{};
+  REQUIRE(::waitid(P_PID, static_cast<id_t>(pid), &exit_info, WEXITED | WNOWAIT) == 0);
+  CHECK_FALSE(host.is_alive(child));
+  ::waitpid(pid, nullptr, 0);
 }
 
 TEST_CASE("SystemHost reports this machine's devices and network namespace") {
