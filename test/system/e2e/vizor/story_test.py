@@ -10,7 +10,7 @@ import unittest
 import pytest
 
 from system.e2e.cli.demo_test import idle_demo
-from harness import request, wait_until
+from harness import is_sanitized, request, wait_until
 from stress.soak import claims
 
 # Within this time of its end, a fault is no longer shown: reports are a second apart.
@@ -41,7 +41,9 @@ class Writer:
         self.writes.sort()
 
     def run(self, port):
-        while not self.done.wait(0.02):
+        # A sanitized vizor would fall seconds behind the events of the faster rate, and call the state unknown.
+        pause_s = 0.1 if is_sanitized() else 0.02
+        while not self.done.wait(pause_s):
             sent = now_us()
             with contextlib.suppress(OSError, http.client.HTTPException):
                 if request(port, "PUT", "/v1/kv/key?timeout=200ms", "value", timeout=2).status == 200:
@@ -77,8 +79,14 @@ class Story(unittest.TestCase):
         return self.demo.shell("graftd client leader").split()[0]
 
     def wait_for_health(self):
-        wait_until("health", lambda: self.story()["now"]["level"] == "ok" and all(one["to"] for one in self.failures()),
-                   interval_s=0.1)
+        def is_healthy():
+            return self.story()["now"]["level"] == "ok" and all(one["to"] for one in self.failures())
+
+        try:
+            wait_until("health", is_healthy, interval_s=0.1)
+        except AssertionError as error:
+            error.add_note(f"The health is {self.story()['now']}, and the failures are {self.failures()}.")
+            raise
         self.writer.wait_for_write()
 
     def break_leader(self, kind, cause, state, inject, undo, with_follower=False):
