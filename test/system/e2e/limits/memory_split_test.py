@@ -33,10 +33,11 @@ def start_cluster(size, *flags, program=None):
         yield cluster
 
 
-def fill(node, percent):
+def fill(node, percent, keys_per_request=500):
     """Writes new keys until the store takes `percent` of its memory quota, or has raised the alarm."""
     def write_more():
-        node.request("POST", "/key?timeout=30s", json.dumps({f"k/{next(NUMBERS)}": VALUE for _ in range(500)}), 30)
+        values = {f"k/{next(NUMBERS)}": VALUE for _ in range(keys_per_request)}
+        node.request("POST", "/key?timeout=30s", json.dumps(values), 30)
         status = node.status()
         return status["alarm"] or status["memory_used_bytes"] * 100 > percent * status["memory_quota_bytes"]
     node.wait_for(f"{percent}% of the memory quota", write_more, 120, 0)
@@ -103,7 +104,7 @@ def test_a_member_that_is_too_small_for_the_store_refuses_to_start_until_its_adv
 def test_a_store_beyond_its_own_quota_starts():
     with start_cluster(1, "-strict-quota", "-client-memory", "150MiB") as cluster:
         node, = cluster.nodes
-        fill(node, 100)
+        fill(node, 100, keys_per_request=100)  # The refused request leaves less than 1% of this small quota unused.
         assert node.client("del", "-prefix", "k/").returncode == 0  # The tombstones exceed the quota.
         status = node.status()
         assert status["memory_used_bytes"] > status["memory_quota_bytes"] * 1.1

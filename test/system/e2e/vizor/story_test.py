@@ -141,4 +141,6 @@ class Story(unittest.TestCase):
         self.assertEqual(len(failures), len(experiments), failures)
         for incident, experiment in zip(failures, experiments):
             self.check_incident(incident, experiment)
-        self.check_states(self.story()["moments"], experiments)
+        # While the cluster forms, the leader cannot reach a member that it has added until that member listens.
+        moments = [moment for moment in self.story()["moments"] if moment["at"] >= experiments[0].begin]
+        self.check_states(moments, experiments)
