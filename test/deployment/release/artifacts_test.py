@@ -11,7 +11,7 @@ import subprocess
 import tarfile
 import tempfile
 
-from harness import REPOSITORY, graftd
+from harness import REPOSITORY, graftd, wait_until
 from deployment.package.machine import run
 from deployment.release.common import BASE_IMAGE, documented, fresh_docker, fresh_machine
 
@@ -61,12 +61,28 @@ def check_contents(libraries):
         assert {"graftd/Chart.yaml", "graftd/templates/statefulset.yaml"} <= set(chart.getnames())
 
 
+def check_lessons(system):
+    """Replays every lesson. The machine has no HTTP client, so the host's curl enters its network namespace."""
+    def curl(path, *arguments):
+        return json.loads(run("nsenter", "--net", "--target", str(system.pid), "curl", "--fail", "--no-progress-meter",
+                              *arguments, f"http://127.0.0.1:8095{path}"))
+
+    system.sh("systemd-run graftd vizor lessons")
+    wait_until("the start of the lessons",
+               lambda: not system.sh("(: </dev/tcp/127.0.0.1/8095) 2>/dev/null || echo closed"))
+    course = curl("/api/lessons")["course"]
+    assert course
+    for lesson in course:
+        assert curl("/api/lessons/replay", "--data-raw", lesson["text"])["title"], lesson["id"]
+
+
 def check_installation(heading, pattern, version, final_check):
     with fresh_machine(artifact(pattern), artifact("SHA256SUMS")) as system:
         output = system.sh("".join(documented("Verifying the files") + documented(heading)))
         assert f"graftd {version}" in output.splitlines(), output
         assert system.sh("graftd demo -- sh -ec 'graftd client put a b; graftd chaos kill leader; graftd client get a'"
                          " 2>/dev/null").endswith("\nb\n")
+        check_lessons(system)
         system.sh("systemd-run -p Type=notify graftd node -id node0 /root/data; graftd client put color blue")
         assert system.sh("graftd client get color") == "blue\n"
         system.sh(final_check)
