@@ -74,7 +74,8 @@ class Case:
     gives_up: bool = False  # The client waits for only 10 ms, and sends the request again.
 
 
-def write(what, body=b"", reply=OK, **options):
+def write(what, body=b"", reply=STARTED, **options):
+    """The few calls that are admitted may all be on connections that do not read, where OK never arrives."""
     return Case(what, body, reply, writes=True, **options)
 
 
@@ -114,16 +115,15 @@ CASES = {
         write("ignore_value", txn([field(2, field(1, key) + field(5, 1)) for key in VALUES])),
         write("deletes around reads", txn([field(3, ALL)] * 10_000 + [
             field(1, field(1, b"a/%d" % number)) for number in range(10_000)]), INVALID),
-        write("overlapping deletes", txn([field(3, prefix_range(b"a/long/"))] * 20_000), STARTED),
+        write("overlapping deletes", txn([field(3, prefix_range(b"a/long/"))] * 20_000)),
         write("reads beside a write", txn(PUT_X + [field(1, ALL)] * 10_000), WAITS),
         Case("only comparisons", txn(comparisons(20_000)), WAITS),
         Case("only comparisons", txn(comparisons(100)), WAITS, store="huge keys")],
-    # Like a revocation, a compaction succeeds only once, perhaps on a connection that does not read its response.
-    "KV/Compact": [write("all history", field(1, 30), STARTED, user="root")],
+    "KV/Compact": [write("all history", field(1, 30), user="root")],
     "Watch/Watch": [Case("all history", field(1, ALL + field(3, 1) + field(6, 1)), STARTED),
                     Case("a long range", field(1, prefix_range(LONG_NAME)), STARTED)],
     "Lease/LeaseGrant": [write("padded", field(1, 1000) + PADDING)],
-    "Lease/LeaseRevoke": [write("many keys", field(1, LEASE), STARTED)],
+    "Lease/LeaseRevoke": [write("many keys", field(1, LEASE))],
     "Lease/LeaseKeepAlive": [Case("many keys", field(1, LEASE) + PADDING, STARTED)],
     "Lease/LeaseTimeToLive": [Case("many keys", field(1, LEASE) + field(2, 1))],
     "Lease/LeaseLeases": [Case("padded", PADDING)],
@@ -168,7 +168,7 @@ CASES = {
                                                 "then": [{"put": "a/x", "value": ""}]}), "http 400"),
                      write("comparisons of one value",
                            as_json({"if": [{"key": "a/value/0", "value": "a", "is": "<"}] * 45,
-                                    "then": [{"put": "a/x", "value": ""}]}), STARTED, target="/v1/txn")],
+                                    "then": [{"put": "a/x", "value": ""}]}), target="/v1/txn")],
     "POST /v1/compact": [change("/v1/compact", user="root")],
     "GET /v1/snapshot": [get("/v1/snapshot", user="root")],
     "POST /v1/leases": [change("/v1/leases?ttl=1h", reply="http 201")],
