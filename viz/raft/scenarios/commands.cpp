@@ -696,7 +696,7 @@ constexpr auto test_commands = std::to_array<Command>({
     {"quota S", print_quota},
 });
 
-const Command& find_command(const std::string& name) {
+const Command& find_command(std::string_view name) {
   for (const std::span<const Command> table :
        {std::span<const Command>(basic_commands), {test_commands}}) {
     if (const auto found = std::ranges::find(table, name, &Command::name); found != table.end()) {
