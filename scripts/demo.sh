@@ -10,7 +10,7 @@ esac
 repository=$(cd "$(dirname "$0")/.." && pwd)
 {
   "$repository/scripts/install-deps.sh"
-  echo 'Building graftd. The first build takes about ten minutes on two cores.'
+  echo 'Building graftd. The first build takes five to ten minutes on two cores.'
   cmake -S "$repository" --preset release --log-level=WARNING >/dev/null
   cmake --build "$repository/build/release" --target graftd
 } >&2 # Standard output belongs to PROGRAM.
