@@ -141,6 +141,6 @@ class Story(unittest.TestCase):
         self.assertEqual(len(failures), len(experiments), failures)
         for incident, experiment in zip(failures, experiments):
             self.check_incident(incident, experiment)
-        # While the cluster forms, the leader cannot reach a member that it has added until that member listens.
+        # While the cluster forms, a member that is still starting may be shown as unreachable.
         moments = [moment for moment in self.story()["moments"] if moment["at"] >= experiments[0].begin]
         self.check_states(moments, experiments)
