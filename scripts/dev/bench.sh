@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Compares graftd with etcd on this machine and prints a table of results. Takes about half an hour,
+# Compares graftd with etcd on this machine and prints a table of results. Takes about 45 minutes,
 # during which the machine should be idle. Unless GRAFTD names a binary, first installs missing
 # packages and builds the release preset.
 # Usage: scripts/dev/bench.sh [--only NAME[,NAME]] [--tls on|off|both] [--rounds N] [--seconds N]
