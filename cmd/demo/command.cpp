@@ -159,7 +159,10 @@ void keep_evidence(Demo& demo, int exit_code, std::ostream& err) {
                      cli::shell_quote(*recording));
 }
 
-int run_user_program(Demo& demo, const Signals& signals, const cli::Invocation& invocation) {
+int run_user_program(Demo& demo,
+                     const Signals& signals,
+                     const std::vector<int>& passed_fds,
+                     const cli::Invocation& invocation) {
   cli::EnvVars variables = cluster_variables(demo);
   if (!is_on_path()) {
     variables.emplace_back("PATH", own_executable().parent_path().string() + ":" + search_path());
@@ -168,6 +171,7 @@ int run_user_program(Demo& demo, const Signals& signals, const cli::Invocation& 
       {.argv = invocation.operands,
        .env_vars = variables,
        .inherits = [](std::string_view variable) { return !is_for_another_cluster(variable); },
+       .passed_fds = passed_fds,
        .parent_death_signal = SIGTERM});
   if (child < 0) {
     return cli::exit_not_found;
@@ -191,23 +195,25 @@ int run_user_program(Demo& demo, const Signals& signals, const cli::Invocation& 
 }
 
 // A program learns the ports from its environment, so it leaves the usual ones to people.
-std::unique_ptr<Demo> open_demo(const Options& options, bool has_program) {
+std::unique_ptr<Demo> open_demo(const Options& options) {
   try {
-    return std::make_unique<Demo>(options, has_program ? Ports::any : Ports::usual);
+    return std::make_unique<Demo>(options, options.has_program ? Ports::any : Ports::usual);
   } catch (const std::runtime_error&) {
     return std::make_unique<Demo>(options, Ports::any);  // Any other problem recurs here.
   }
 }
 
-int run_demo(const Options& options, const cli::Invocation& invocation) {
+int run_demo(Options options, const cli::Invocation& invocation) {
   const std::vector<std::string>& program = invocation.operands;
   if (!program.empty() && program[0].find_first_not_of("0123456789") == std::string::npos) {
     throw cli::UsageError(
         fmt::format("\"{}\" is not a program; set the number of nodes with -nodes", program[0]));
   }
+  options.has_program = !program.empty();
+  const std::vector<int> passed_fds = cli::inheritable_fds();
   const Signals signals;
   logging::initialize("demo", logging::Level::warn);
-  const std::unique_ptr<Demo> demo = open_demo(options, !program.empty());
+  const std::unique_ptr<Demo> demo = open_demo(options);
   demo->start();
   const auto deadline = std::chrono::steady_clock::now() + start_timeout;
   std::optional<std::string> leader;
@@ -228,7 +234,7 @@ int run_demo(const Options& options, const cli::Invocation& invocation) {
   std::ostream& out = program.empty() ? invocation.streams.out : invocation.streams.err;
   out << "Web UI: " << demo->url() << "/" << std::endl;
   if (!program.empty()) {
-    return run_user_program(*demo, signals, invocation);
+    return run_user_program(*demo, signals, passed_fds, invocation);
   }
   print_instructions(*demo, *leader, out);
   return run_until_stopped(*demo, signals, invocation.streams.err);

@@ -79,7 +79,11 @@ std::optional<std::filesystem::path> Demo::stop_and_keep_evidence() {
 
 void Demo::start() {
   const char* preset = options_.slow_motion ? "slow-motion" : "normal";
-  nodes_.start({"-chaos", "-trace", "full", "-preset", preset, "-vizor", url_});
+  std::vector<std::string> flags = {"-chaos", "-trace", "full", "-preset", preset, "-vizor", url_};
+  if (options_.has_program) {
+    flags.insert(flags.end(), {"-access-rules", "etcd"});
+  }
+  nodes_.start(std::move(flags));
   server_thread_ = net::start_background_thread("graftd-vizor", [this] { loop_.run(); });
 }
 

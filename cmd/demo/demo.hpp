@@ -29,6 +29,8 @@ namespace graftd::demo {
 struct Options {
   std::size_t nodes = 3;
   bool slow_motion = false;
+  // The cluster stands in for etcd in a program's tests, so it follows etcd's access rules.
+  bool has_program = false;
   std::string assets_directory;  // See viz::server::Options.
 };
 

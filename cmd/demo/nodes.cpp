@@ -55,13 +55,24 @@ bool is_passed_to_nodes(std::string_view variable) {
   return variable == "LD_LIBRARY_PATH" || variable == "TMPDIR" || variable.ends_with("SAN_OPTIONS");
 }
 
-// Returns the body of GET /v1/status, which has no "id" unless the node has started.
-boost::json::object read_status(const HostPort& address) {
+// Returns the response to GET /v1/status, with the status 0 if there is none.
+http::Response request_status(const HostPort& address) {
   constexpr Duration timeout = std::chrono::seconds(1);
   const auto response =
       http::Client(address, timeout).call({.method = "GET", .target = "/v1/status"}, timeout);
-  const auto body = net::parse_json(response ? response->body : "", {});
+  return response ? *response : http::Response{.status = 0};
+}
+
+boost::json::object parse_status(const http::Response& response) {
+  const auto body = net::parse_json(response.body, {});
   return body && body->is_object() ? body->get_object() : boost::json::object();
+}
+
+// The demo has no credentials, but a node that demands them has opened its store too.
+bool has_started(const HostPort& address) {
+  constexpr unsigned unauthorized = 401;
+  const http::Response response = request_status(address);
+  return response.status == unauthorized || parse_status(response).contains("id");
 }
 
 // Polls `condition` until it holds or `timeout` has passed, and returns whether it holds.
@@ -197,7 +208,7 @@ pid_t Nodes::restart(const std::string& name) {
   lock.unlock();
   bool responds = false;
   wait_until(restart_timeout, [&] {
-    responds = read_status(node->client.address()).contains("id");
+    responds = has_started(node->client.address());
     return responds || !is_running(*node);
   });
   if (!responds) {
@@ -265,7 +276,7 @@ std::optional<std::string> Nodes::settled_leader() const {
   std::set<std::string> leaders;
   std::set<std::optional<std::uint64_t>> indexes;
   for (const Node& node : nodes_) {
-    const boost::json::object status = read_status(node.client.address());
+    const boost::json::object status = parse_status(request_status(node.client.address()));
     if (!net::get_bool(status, "voter")) {
       return std::nullopt;
     }

@@ -7,6 +7,8 @@
 #include <array>
 #include <cerrno>
 #include <csignal>
+#include <fcntl.h>
+#include <filesystem>
 #include <iostream>
 #include <sys/prctl.h>
 #include <sys/socket.h>
@@ -63,9 +65,9 @@ bool redirect(int from, int to) { return from < 0 || ::dup2(from, to) >= 0; }
   sigset_t no_signals;
   sigemptyset(&no_signals);
   ::pthread_sigmask(SIG_SETMASK, &no_signals, nullptr);
-  if (options.output_fd >= 0) {
-    // Asio opens its sockets without O_CLOEXEC.
-    ::close_range(STDERR_FILENO + 1, ~0U, CLOSE_RANGE_CLOEXEC);
+  ::close_range(STDERR_FILENO + 1, ~0U, CLOSE_RANGE_CLOEXEC);
+  for (const int fd : options.passed_fds) {
+    ::fcntl(fd, F_SETFD, 0);
   }
   if (redirect(options.stdin_fd, STDIN_FILENO) && redirect(options.output_fd, STDOUT_FILENO) &&
       redirect(options.output_fd, STDERR_FILENO)) {
@@ -83,6 +85,18 @@ pid_t report_spawn_failure(const SpawnOptions& options, int error) {
 }
 
 }  // namespace
+
+std::vector<int> inheritable_fds() {
+  std::vector<int> fds;
+  std::error_code ignored;
+  for (const auto& entry : std::filesystem::directory_iterator("/proc/self/fd", ignored)) {
+    const int fd = std::stoi(entry.path().filename());
+    if (fd > STDERR_FILENO && ::fcntl(fd, F_GETFD) == 0) {
+      fds.push_back(fd);
+    }
+  }
+  return fds;
+}
 
 std::vector<char*> to_c_strings(std::vector<std::string>& strings) {
   std::vector<char*> pointers;

@@ -32,14 +32,19 @@ struct SpawnOptions {
   // Selects by name which variables of this process the child inherits. By default, all.
   std::function<bool(std::string_view)> inherits = [](std::string_view) { return true; };
   int stdin_fd = -1;  // The child's standard input; -1 to inherit ours.
-  // Its standard output and error; -1 to inherit ours. If set, it inherits no descriptor above 2.
-  int output_fd = -1;
+  int output_fd = -1;  // Its standard output and error; -1 to inherit ours.
+  std::vector<int> passed_fds{};  // The only descriptors above 2 that the child inherits.
   bool new_process_group = false;  // Lets one signal reach the child and its descendants.
   // The signal that the child receives when the calling thread ends, however it ends; 0 for none.
   int parent_death_signal = 0;
   // Called in the parent while the child exists but has not run the program yet. Must not throw.
   std::function<void(pid_t child)> before_exec{};
 };
+
+// Returns the descriptors above 2 that lack FD_CLOEXEC. Before a command opens anything, they are
+// those that its caller has passed, as in `graftd demo -- ./test 3>report`. Later they include
+// Asio's sockets.
+std::vector<int> inheritable_fds();
 
 // Returns a null-terminated array of pointers into `strings`, which must outlive the result.
 std::vector<char*> to_c_strings(std::vector<std::string>& strings);

@@ -13,7 +13,8 @@ import subprocess
 import tempfile
 import unittest
 
-from harness import Cluster, Vizor, clean_environment, graftd, impostor, in_own_network, request, run_graftd, wait_until
+from harness import (Cluster, Vizor, clean_environment, graftd, impostor, in_own_network, request, require_program,
+                     run_graftd, wait_until)
 
 NOBODY = 65534
 USUAL_ENDPOINTS = "127.0.0.1:11000,127.0.0.1:11001,127.0.0.1:11002"
@@ -102,6 +103,20 @@ class WithProgram(unittest.TestCase):
             demo.shell("graftd chaos delay 10s -on node0")
             wait_until("the delay as the cause", lambda: outage().get("cause") == "slow-link")
             self.assertNotIn("network-partition", [one.get("cause") for one in story()["incidents"]])
+
+    def test_a_program_can_enable_authentication_and_still_restart_nodes(self):
+        require_program("etcdctl")
+        run = run_script("""
+            etcdctl user add root:long-password >&2
+            etcdctl auth enable >&2
+            token=$(graftd client -user root:long-password token new root)
+            GRAFTD_TOKEN=$token graftd client put color blue
+            graftd client get color || echo no read
+            graftd chaos delay 1ms -on node1 || echo no fault
+            GRAFTD_TOKEN=$token graftd chaos kill leader >&2
+            graftd chaos restart node0 >&2
+            GRAFTD_TOKEN=$token graftd client -endpoints ${GRAFTD_ENDPOINTS%%,*} get color""")
+        self.assertEqual((run.returncode, run.stdout), (0, b"OK\nno read\nno fault\nblue\n"), run.stderr)
 
     def test_node0_always_leads_first(self):
         for _ in range(6):
