@@ -289,12 +289,12 @@ class LockClient {
     context_.streams.err << "graftd client: acquired " << name_ << " with fencing token "
                          << position.fencing_token << "\n"
                          << std::flush;
-    SupervisedProcess program(command_,
-                              {{"GRAFTD_FENCE", std::to_string(position.fencing_token)},
-                               {"GRAFTD_KEY", key_},
-                               {"GRAFTD_LEASE", format_lease_id(position.lease)}},
-                              ttl_,
-                              lease_expiry_);
+    const cli::EnvVars variables = {
+        {cli::program_variable::fence, std::to_string(position.fencing_token)},
+        {cli::program_variable::key, key_},
+        {cli::program_variable::lease, format_lease_id(position.lease)}};
+    SupervisedProcess program(
+        {.argv = command_, .env_vars = variables, .passed_fds = passed_fds_}, ttl_, lease_expiry_);
     for (;;) {
       const Instant renew_at = lease_expiry_ - ttl_ * 3 / 4;
       const Duration wait_time = std::max(renew_at - boottime_now(), Duration(1000));
@@ -333,6 +333,7 @@ class LockClient {
   bool has_warned_ = false;
   std::string name_;
   std::vector<std::string> command_;
+  const std::vector<int> passed_fds_ = cli::inheritable_fds();
   Duration ttl_;
   cli::ClusterClient cluster_;
   std::string key_;

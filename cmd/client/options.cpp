@@ -172,7 +172,6 @@ void declare_revert_flags(cli::Command& command, Flags& flags) {
               [](const std::string& flag, const std::string& name) {
                 return name.empty() ? throw cli::UsageError(flag + ": the name is empty") : name;
               })
-      .without_env_var()
       .placeholder("NAME");
   command.flag("deleted", scope.only_deleted, "only bring back deleted keys, and change no other");
   command.flag("leased",
@@ -182,14 +181,12 @@ void declare_revert_flags(cli::Command& command, Flags& flags) {
       .flag("destructive",
             scope.is_destructive,
             "also overwrite and delete live Kubernetes objects, which bypasses their finalizers "
-            "and can erase volumes")
-      .without_env_var();
+            "and can erase volumes");
   command
       .flag("force",
             scope.is_forced,
             "also write Kubernetes objects that were being deleted, or whose encryption key seems "
-            "to be retired")
-      .without_env_var();
+            "to be retired");
   command.flag("yes", flags.options.is_confirmed, "make the changes without asking");
 }
 
@@ -257,15 +254,13 @@ void declare_other_flags(cli::Command& command, Flags& flags) {
         .placeholder("ROLE,...");
   }
   if (is_one_of(command, {"put", "get", "del", "bench"})) {
-    // GRAFTD_VIZOR is meant for nodes. The check is only valid if every writer of a key reports.
     command
         .option("vizor",
                 options.vizor_url,
                 "report requests and responses to this vizor (http://host:8090), which checks "
                 "them for linearizability",
                 parse_vizor_url)
-        .placeholder("URL")
-        .without_env_var();
+        .placeholder("URL");
   }
   if (is_one_of(command, {"bench"})) {
     bench::declare_flags(command, options.bench);
@@ -353,8 +348,9 @@ void declare_command(cli::Command& graftd, cli::OptionsHandler<Options> handler)
              "0 success, 1 negative result (key not found, request rejected), 2 usage error, 3 "
              "no endpoint reachable, no quorum, or the outcome of a write is unknown."},
             {"Environment",
-             "every flag can also be set by an environment variable, such as GRAFTD_ENDPOINTS "
-             "for -endpoints. etcdctl's flags use its ETCDCTL_* variables."}},
+             "GRAFTD_ENDPOINTS, GRAFTD_TIMEOUT, GRAFTD_O, GRAFTD_CERTS, GRAFTD_TOKEN and "
+             "GRAFTD_TOKEN_FILE set those flags, and etcdctl's flags use its ETCDCTL_* variables. "
+             "The other flags have no variables."}},
        .examples = "graftd client -endpoints 127.0.0.1:11000,127.0.0.1:11001 put user kj"});
   Flags& flags = client.make_state<Flags>();
   declare_common_flags(client, flags);
@@ -365,6 +361,9 @@ void declare_command(cli::Command& graftd, cli::OptionsHandler<Options> handler)
   for (const Subcommand& subcommand : subcommands()) {
     cli::CommandSpec spec = subcommand.spec;
     spec.unlisted_in_subcommands = true;
+    // These flags change what a command does, so a variable that was meant for something else, such
+    // as the GRAFTD_LEASE that `lock` gives its program, must not set them.
+    spec.env_prefix = "";
     cli::Command& command = client.add_command(std::move(spec));
     declare_key_flags(command, flags.options);
     declare_inspection_flags(command, flags);

@@ -69,8 +69,7 @@ Instant boottime_now() {
 }
 
 // On a terminal the program stays in our process group, so that it receives Ctrl-C and Ctrl-Z.
-SupervisedProcess::SupervisedProcess(const std::vector<std::string>& argv,
-                                     const cli::EnvVars& env_vars,
+SupervisedProcess::SupervisedProcess(cli::SpawnOptions program,
                                      Duration ttl,
                                      Instant lease_expiry)
     : ttl_(ttl), new_process_group_(::isatty(STDIN_FILENO) == 0) {
@@ -97,10 +96,9 @@ SupervisedProcess::SupervisedProcess(const std::vector<std::string>& argv,
       ::kill(child, SIGKILL);
     }
   };
-  child_pid_ = cli::spawn_program({.argv = argv,
-                                   .env_vars = env_vars,
-                                   .new_process_group = new_process_group_,
-                                   .before_exec = start_watchdog});
+  program.new_process_group = new_process_group_;
+  program.before_exec = start_watchdog;
+  child_pid_ = cli::spawn_program(program);
   if (child_pid_ < 0) {
     exit_code_ = cli::exit_not_found;
   } else if (error != 0) {

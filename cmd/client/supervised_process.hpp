@@ -19,11 +19,10 @@ Instant boottime_now();
 // killed. All Instants are readings of boottime_now(). Not thread-safe.
 class SupervisedProcess {
  public:
-  // Starts the watchdog and the program `argv`. `ttl` is the lease's full TTL, and `lease_expiry`
+  // Starts the watchdog and `program`. `ttl` is the lease's full TTL, and `lease_expiry`
   // is when the lease expires unless it is renewed. If the program cannot be started, wait()
   // returns 127. Throws std::runtime_error if the watchdog cannot be started.
-  SupervisedProcess(const std::vector<std::string>& argv,
-                    const cli::EnvVars& env_vars,
+  SupervisedProcess(cli::SpawnOptions program,
                     Duration ttl,
                     Instant lease_expiry);
   // Blocks until the program and the watchdog have exited.

@@ -168,10 +168,11 @@ class Watcher {
     }
     const int exit_code =
         cli::run_program({.argv = command_,
-                          .env_vars = {{"GRAFTD_EVENT", is_deleted ? "del" : "put"},
-                                       {"GRAFTD_KEY", key},
-                                       {"GRAFTD_VALUE", value},
-                                       {"GRAFTD_REVISION", std::to_string(revision)}}},
+                          .env_vars = {{cli::program_variable::event, is_deleted ? "del" : "put"},
+                                       {cli::program_variable::key, key},
+                                       {cli::program_variable::value, value},
+                                       {cli::program_variable::revision, std::to_string(revision)}},
+.passed_fds = passed_fds_},
                          value);
     if (exit_code != 0) {
       context_.streams.err << "graftd client: " << command_.front() << " exited with code "
@@ -182,6 +183,7 @@ class Watcher {
   Context& context_;
   std::string range_query_;
   std::vector<std::string> command_;
+  const std::vector<int> passed_fds_ = cli::inheritable_fds();
   std::string next_revision_;  // The revision to resume from; empty to start with the next change.
   bool received_message_ = false;
   std::optional<int> exit_code_;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <functional>
 #include <optional>
 #include <string>
@@ -21,6 +22,18 @@ std::optional<std::string> empty_environment(const std::string& name);
 
 // The prefix of graftd's environment variables.
 constexpr std::string_view default_env_prefix = "GRAFTD_";
+
+// The variables in which `graftd client watch`, `lock` and `elect` describe an event or a lock to
+// their program. That program may run graftd again, so no flag reads them, and they are no typos.
+namespace program_variable {
+constexpr const char* event = "GRAFTD_EVENT";
+constexpr const char* key = "GRAFTD_KEY";
+constexpr const char* value = "GRAFTD_VALUE";
+constexpr const char* revision = "GRAFTD_REVISION";
+constexpr const char* fence = "GRAFTD_FENCE";
+constexpr const char* lease = "GRAFTD_LEASE";
+inline constexpr std::array<std::string_view, 6> all = {event, key, value, revision, fence, lease};
+}  // namespace program_variable
 
 // Returns the name of a flag's environment variable: "GRAFTD_ELECTION_TIMEOUT" for
 // "election-timeout".

@@ -135,6 +135,7 @@ void reject_misspelled_variables(const Command& command,
   }
   for (const std::string& variable : variables) {
     if (!variable.starts_with(default_env_prefix) ||
+        std::ranges::count(program_variable::all, variable) > 0 ||
         std::ranges::count(root.subtree_flags(), variable, &Flag::env_var) > 0) {
       continue;
     }
