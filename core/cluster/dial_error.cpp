@@ -8,7 +8,7 @@ namespace {
 
 // In the order of DialError.
 constexpr auto dial_error_codes = std::to_array<std::string_view>(
-    {"", "refused", "reset", "unreachable", "tls-timeout", "certificate", "other"});
+    {"", "refused", "reset", "unreachable", "tls-timeout", "certificate", "dns", "other"});
 
 }  // namespace
 

@@ -14,6 +14,7 @@ enum class DialError : std::uint8_t {
   unreachable,  // The network is unreachable, or the kernel gave up on the connection.
   tls_timeout,  // TCP connected, but the TLS handshake did not finish.
   certificate,  // The handshake failed because of a certificate.
+  dns,          // The host name could not be resolved.
   other,
 };
 

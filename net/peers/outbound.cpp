@@ -6,9 +6,6 @@
 #include "net/peers/handshake.hpp"
 #include "net/tls/certificates.hpp"
 
-#include <boost/asio/connect.hpp>
-
-#include <cstring>
 #include <utility>
 
 namespace graftd::peers {
@@ -41,8 +38,7 @@ OutboundLink::OutboundLink(boost::asio::io_context& loop,
                            const Limits& limits,
                            std::shared_ptr<tls::Certificates> certificates,
                            OutboundHandlers handlers)
-    : loop_(loop),
-      identity_(self_identity),
+    : identity_(self_identity),
       peer_(std::move(peer)),
       limits_(limits),
       certificates_(std::move(certificates)),
@@ -54,7 +50,7 @@ OutboundLink::OutboundLink(boost::asio::io_context& loop,
       queue_(limits.queue_messages_max, limits.queue_bytes_max),
       timer_(loop),
       resolver_(loop),
-      socket_(loop) {}
+      connector_(loop) {}
 
 void OutboundLink::set_target(std::vector<std::string> addresses, StorageId storage_id) {
   if (state_ == State::closed ||
@@ -129,10 +125,9 @@ void OutboundLink::close() {
 // do nothing.
 void OutboundLink::stop_attempt() {
   ++attempt_;
-  error_code ignored;
   timer_.cancel();
   resolver_.cancel();
-  socket_.close(ignored);
+  connector_.cancel();
   if (stream_) {
     stream_->close();
     stream_.reset();
@@ -160,10 +155,10 @@ void OutboundLink::dial() {
   schedule(limits_.connect_timeout, [](OutboundLink& link) {
     if (link.stream_) {
       link.fail(DialError::tls_timeout, "TLS handshake timeout");
-    } else if (link.socket_.is_open()) {
-      link.fail(DialError::other, "connection timeout");
+    } else if (link.connector_.is_connecting()) {
+      link.on_connect_failed(link.connector_.give_up());
     } else {
-      link.fail(DialError::other, "DNS lookup timeout");
+      link.fail(DialError::dns, "DNS lookup timeout");
     }
   });
   resolve();
@@ -179,35 +174,32 @@ void OutboundLink::resolve() {
   resolver_.resolve(address->host, address->port, [this](net::AsyncResolver::Result result) {
     const auto self = shared_from_this();  // A handler may release this link.
     if (!result) {
-      return fail(DialError::other, result.error().message);
+      return fail(DialError::dns, result.error().message);
     }
-    std::vector<tcp::endpoint> endpoints;
-    for (const addrinfo* info = result->get(); info != nullptr; info = info->ai_next) {
-      tcp::endpoint& endpoint = endpoints.emplace_back();
-      endpoint.resize(info->ai_addrlen);
-      std::memcpy(endpoint.data(), info->ai_addr, info->ai_addrlen);
-    }
-    connect(endpoints);
+    connect(result->get());
   });
 }
 
-void OutboundLink::connect(const Endpoints& endpoints) {
-  boost::asio::async_connect(socket_,
-                             endpoints,
-                             [self = shared_from_this(), attempt = attempt_](
-                                 const error_code& error, const tcp::endpoint&) {
-                               if (attempt != self->attempt_) {
-                                 return;
-                               }
-                               if (error) {
-                                 return self->fail(to_dial_error(error), error.message());
-                               }
-                               self->tls_handshake();
-                             });
+void OutboundLink::connect(const addrinfo* addresses) {
+  connector_.connect(
+      addresses, dialed_at_ + limits_.connect_timeout, [this](net::Connector::Result result) {
+        const auto self = shared_from_this();  // A handler may release this link.
+        if (!result) {
+          return on_connect_failed(result.error());
+        }
+        tls_handshake(*std::move(result));
+      });
 }
 
-void OutboundLink::tls_handshake() {
-  stream_ = std::make_shared<Stream>(std::exchange(socket_, tcp::socket(loop_)), limits_);
+void OutboundLink::on_connect_failed(const error_code& error) {
+  if (error == boost::asio::error::timed_out) {
+    return fail(DialError::other, "connection timeout");
+  }
+  fail(to_dial_error(error), error.message());
+}
+
+void OutboundLink::tls_handshake(tcp::socket socket) {
+  stream_ = std::make_shared<Stream>(std::move(socket), limits_);
   stream_->set_traffic_counter(handlers_.traffic);
   if (!certificates_ || use_plaintext_) {
     return send_hello();

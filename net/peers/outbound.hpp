@@ -10,6 +10,7 @@
 #include "net/peers/message_handlers.hpp"
 #include "net/peers/probe.hpp"
 #include "net/peers/stream.hpp"
+#include "net/sockets/connector.hpp"
 #include "net/sockets/dns_resolver.hpp"
 
 #include <boost/asio/io_context.hpp>
@@ -105,12 +106,11 @@ class OutboundLink : public std::enable_shared_from_this<OutboundLink> {
  private:
   enum class State : std::uint8_t { backoff, dialing, awaiting_response, up, closed };
 
-  using Endpoints = std::vector<boost::asio::ip::tcp::endpoint>;
-
   void dial();
   void resolve();
-  void connect(const Endpoints& endpoints);
-  void tls_handshake();
+  void connect(const addrinfo* addresses);
+  void on_connect_failed(const boost::system::error_code& error);
+  void tls_handshake(boost::asio::ip::tcp::socket socket);
   void on_tls_handshake(const tls::HandshakeResult& handshake);
   void send_hello();
   void on_frame(std::string_view payload);
@@ -126,7 +126,6 @@ class OutboundLink : public std::enable_shared_from_this<OutboundLink> {
   void schedule(Duration delay, void (*action)(OutboundLink&));
   void drop_queue(DropReason reason);
 
-  boost::asio::io_context& loop_;
   raft::Identity identity_;
   NodeId peer_;
   Limits limits_;
@@ -151,7 +150,7 @@ class OutboundLink : public std::enable_shared_from_this<OutboundLink> {
   std::string frames_;  // Encoded frames for the next write.
   boost::asio::steady_timer timer_;
   net::AsyncResolver resolver_;
-  boost::asio::ip::tcp::socket socket_;
+  net::Connector connector_;
   std::shared_ptr<Stream> stream_;
 };
 

@@ -1,38 +1,16 @@
 #include "net/sockets/blocking_socket.hpp"
 
+#include "net/sockets/connector.hpp"
+
 #include <algorithm>
 #include <cerrno>
 #include <cstdint>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
+#include <fcntl.h>
+#include <optional>
 #include <poll.h>
-#include <sys/socket.h>
-#include <unistd.h>
+#include <utility>
 
 namespace graftd::net {
-
-namespace {
-
-// Returns 0 once the socket is connected, otherwise an errno value.
-int connect_socket(int socket,
-                   const addrinfo& address,
-                   std::chrono::steady_clock::time_point deadline) {
-  if (::connect(socket, address.ai_addr, address.ai_addrlen) == 0) {
-    return 0;
-  }
-  if (errno != EINPROGRESS) {
-    return errno;
-  }
-  if (!wait_for_socket(socket, POLLOUT, deadline)) {
-    return ETIMEDOUT;
-  }
-  int error = 0;
-  socklen_t size = sizeof(error);
-  ::getsockopt(socket, SOL_SOCKET, SO_ERROR, &error, &size);
-  return error;
-}
-
-}  // namespace
 
 bool wait_for_socket(int socket, short events, std::chrono::steady_clock::time_point deadline) {
   for (;;) {
@@ -50,22 +28,24 @@ bool wait_for_socket(int socket, short events, std::chrono::steady_clock::time_p
 
 boost::system::result<int> connect_tcp(const addrinfo* addresses,
                                        std::chrono::steady_clock::time_point deadline) {
-  int error = EADDRNOTAVAIL;
-  for (const addrinfo* address = addresses; address != nullptr; address = address->ai_next) {
-    const int socket = ::socket(address->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    if (socket < 0) {
-      error = errno;
-      continue;
+  try {
+    boost::asio::io_context loop(1);
+    std::optional<Connector::Result> outcome;
+    Connector connector(loop);
+    connector.connect(
+        addresses, deadline, [&](Connector::Result result) { outcome.emplace(std::move(result)); });
+    loop.run_until(deadline);
+    if (!outcome) {
+      return connector.give_up();
     }
-    error = connect_socket(socket, *address, deadline);
-    if (error == 0) {
-      const int on = 1;
-      ::setsockopt(socket, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
-      return {boost::system::in_place_value, socket};
-    }
-    ::close(socket);
+    boost::asio::ip::tcp::socket& socket = outcome->value();
+    socket.native_non_blocking(true);
+    socket.set_option(boost::asio::ip::tcp::no_delay(true));
+    ::fcntl(socket.native_handle(), F_SETFD, FD_CLOEXEC);
+    return {boost::system::in_place_value, socket.release()};
+  } catch (const boost::system::system_error& error) {
+    return error.code();  // The loop needs file descriptors too.
   }
-  return boost::system::error_code(error, boost::system::generic_category());
 }
 
 }  // namespace graftd::net

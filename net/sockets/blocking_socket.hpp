@@ -14,9 +14,9 @@ namespace graftd::net {
 // true after an error, which the next operation on the socket reports.
 bool wait_for_socket(int socket, short events, std::chrono::steady_clock::time_point deadline);
 
-// Connects to the first address in a getaddrinfo(3) list that accepts the connection. Returns a
-// non-blocking socket with TCP_NODELAY, which the caller must close, or the errno value of the last
-// attempt (ETIMEDOUT at the deadline).
+// Connects to one address of a getaddrinfo(3) list, as Connector does. Returns a non-blocking
+// socket with TCP_NODELAY, which the caller must close, or the errno value of the last address
+// (ETIMEDOUT at the deadline).
 boost::system::result<int> connect_tcp(const addrinfo* addresses,
                                        std::chrono::steady_clock::time_point deadline);
 

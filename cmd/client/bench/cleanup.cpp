@@ -69,7 +69,7 @@ class KeyDeleter {
 
   http::Client make_client(std::size_t target) const {
     const Target& server = env_.targets[target % env_.targets.size()];
-    return cli::make_node_client({server.server_name, server.address.port()}, env_.timeout);
+    return cli::make_node_client(server.endpoint, env_.timeout);
   }
 
   std::optional<Task> next_task() {

@@ -21,18 +21,16 @@ constexpr std::uint64_t response_bytes_max = 8 << 20;
 }  // namespace
 
 std::vector<Target> resolve_targets(const std::vector<HostPort>& endpoints) {
-  boost::asio::io_context io;
-  tcp::resolver resolver(io);
+  constexpr Duration lookup_timeout = std::chrono::seconds(30);
   std::vector<Target> targets;
   for (const HostPort& endpoint : endpoints) {
-    error_code ec;
-    const auto found = resolver.resolve(endpoint.host, std::to_string(endpoint.port), ec);
-    if (ec || found.empty()) {
-      throw std::runtime_error(fmt::format("bench: {}: {}", to_string(endpoint), ec.message()));
+    auto found = net::resolve_host(endpoint.host, endpoint.port, lookup_timeout);
+    if (!found) {
+      throw std::runtime_error(
+          fmt::format("bench: {}: {}", to_string(endpoint), found.error().message));
     }
-    targets.push_back({.address = found.begin()->endpoint(),
-                       .host_header = to_string(endpoint),
-                       .server_name = endpoint.host});
+    targets.push_back(
+        {.addresses = *std::move(found), .host_header = to_string(endpoint), .endpoint = endpoint});
   }
   return targets;
 }
@@ -47,6 +45,7 @@ Connection::Connection(boost::asio::io_context& loop,
       timeout_(timeout),
       on_complete_(std::move(on_complete)),
       certificates_(cli::process_credentials().certificates),
+      connector_(loop),
       socket_(http::Socket::TcpSocket(loop)) {}
 
 void Connection::send() {
@@ -63,29 +62,35 @@ void Connection::check_deadline(std::chrono::steady_clock::time_point now) {
     timed_out_ = true;
     error_code ignored;
     socket_.close(ignored);
+    if (connector_.is_connecting()) {
+      fail(connector_.give_up(), "refused");
+    }
   }
 }
 
 void Connection::connect() {
-  socket_.next_layer().async_connect(targets_[target_index_].address, [this](const error_code& ec) {
-    if (ec) {
-      return fail(ec, "refused");
-    }
-    connected_ = true;
-    error_code ignored;
-    socket_.set_option(tcp::no_delay(true), ignored);
-    if (certificates_) {
-      handshake();
-    } else {
-      write();
-    }
-  });
+  connector_.connect(
+      targets_[target_index_].addresses.get(), deadline_, [this](net::Connector::Result result) {
+        if (!result) {
+          return fail(result.error(), "refused");
+        }
+        const tcp protocol = result->local_endpoint().protocol();
+        socket_.next_layer().assign(protocol, result->release());
+        connected_ = true;
+        error_code ignored;
+        socket_.set_option(tcp::no_delay(true), ignored);
+        if (certificates_) {
+          handshake();
+        } else {
+          write();
+        }
+      });
 }
 
 void Connection::handshake() {
   socket_.async_handshake(certificates_,
                           tls::Role::client,
-                          targets_[target_index_].server_name,
+                          targets_[target_index_].endpoint.host,
                           [this](const tls::HandshakeResult& result) {
                             if (result.status == tls::HandshakeResult::Status::established) {
                               write();

@@ -5,6 +5,8 @@
 #include "net/http/client.hpp"
 #include "net/http/served_by_header.hpp"
 #include "net/http/socket.hpp"
+#include "net/sockets/connector.hpp"
+#include "net/sockets/dns_resolver.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
@@ -21,14 +23,14 @@
 
 namespace graftd::bench {
 
-// A server to benchmark, with its resolved address.
+// A server to benchmark, with its resolved addresses.
 struct Target {
-  boost::asio::ip::tcp::endpoint address;
-  std::string host_header;    // "host:port", for the HTTP Host header.
-  std::string server_name{};  // The host name, for TLS certificate verification.
+  std::shared_ptr<const addrinfo> addresses;
+  std::string host_header;  // "host:port", for the HTTP Host header.
+  HostPort endpoint;
 };
 
-// Resolves each endpoint to a Target with its first address, keeping the order. Blocks during the
+// Resolves each endpoint to a Target, keeping the order. Blocks during the
 // lookups. Throws std::runtime_error if a name cannot be resolved.
 std::vector<Target> resolve_targets(const std::vector<HostPort>& endpoints);
 
@@ -98,6 +100,7 @@ class Connection {
   Duration timeout_;
   CompletionHandler on_complete_;
   std::shared_ptr<tls::Certificates> certificates_;
+  net::Connector connector_;
   http::Socket socket_;
   std::chrono::steady_clock::time_point deadline_ = std::chrono::steady_clock::time_point::max();
   bool connected_ = false;
