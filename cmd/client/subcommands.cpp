@@ -211,25 +211,27 @@ cli::CommandSpec history_spec() {
 }
 
 cli::CommandSpec revert_spec() {
-  return {.name = "revert",
-          .operands = "PREFIX...",
-          .summary = "put the keys with a prefix back as they were, on graftd or etcd",
-          .description =
-              "Shows what would change and asks first. Deleted keys return, changed keys get their "
-              "old values, and newer keys are deleted, all in new revisions that watchers see. Of "
-              "Kubernetes' objects, only the missing ones return, unless you pass -exact or "
-              "-destructive. Jobs, Pods that have an owner or are encrypted, and ReplicaSets and "
-              "EndpointSlices whose owner is live return only with -exact. The preview lists the "
-              "keys that are unsafe to write as skipped. A key is also skipped if it changes after "
-              "the preview. The exit code is 1 then, or if a missing Secret or namespace cannot "
-              "return, or an object is still being deleted. After an interruption, run it again "
-              "with the revision that the preview printed, not with an age.",
-          .examples =
-              "graftd client revert app/ jobs/ -to 10m\n"
-              "graftd client revert -exact app/color -to 4711\n"
-              "graftd client revert -deleted -glob 'users/*/email' -from store.backup\n"
-              "graftd client revert -namespace shop -from archive -to 26h",
-          .operand_kind = cli::OperandKind::data};
+  return {
+      .name = "revert",
+      .operands = "PREFIX...",
+      .summary = "put the keys with a prefix back as they were, on graftd or etcd",
+      .description =
+          "Shows what would change and asks first. Deleted keys return, changed keys get their "
+          "old values, and newer keys are deleted, all in new revisions that watchers see. "
+          "Under Kubernetes, first pause the operators and kube-controller-manager, as the "
+          "preview says. Of its objects, only the missing ones return, unless you pass -exact or "
+          "-destructive. Jobs, Pods that have an owner or are encrypted, and ReplicaSets and "
+          "EndpointSlices whose owner is live return only with -exact. The preview lists the "
+          "keys that are unsafe to write as skipped. A key is also skipped if it changes after "
+          "the preview. The exit code is 1 then, or if a missing Secret or namespace cannot "
+          "return, or an object is still being deleted. After an interruption, run it again "
+          "with the revision that the preview printed, not with an age.",
+      .examples =
+          "graftd client revert app/ jobs/ -to 10m\n"
+          "graftd client revert -exact app/color -to 4711\n"
+          "graftd client revert -deleted -glob 'users/*/email' -from store.backup\n"
+          "graftd client revert -namespace shop -from archive -to 26h",
+      .operand_kind = cli::OperandKind::data};
 }
 
 cli::CommandSpec du_spec() {
@@ -263,6 +265,7 @@ std::vector<Subcommand> make_subcommands() {
         .aliases = {"keys"},
         .operands = "[PREFIX]",
         .summary = "list all keys, or those with a prefix",
+        .description = "To list only the next level of a hierarchy, use `graftd client du PREFIX`.",
         .examples = "graftd client ls app/"},
        run_ls,
        true},

@@ -294,6 +294,49 @@ void skip_hazards(Plan& plan,
   }
 }
 
+// Returns what the operator should know before the object at `key` returns, or an empty string.
+// The key decides, because the object may be encrypted.
+std::string_view caveat_for(const std::string& key) {
+  const std::string resource = resource_prefix(key);
+  if (resource.ends_with("/cronjobs/")) {
+    return "A CronJob returns with its old status, so it may at once repeat a run that has "
+           "finished "
+           "since then.";
+  }
+  if (resource.ends_with("/services/") && contains(key, "/specs/")) {
+    return "A Service returns with its old cluster IP and node ports, even if another Service has "
+           "taken them since. Compare them with `kubectl get services -A`.";
+  }
+  if (resource.ends_with("/persistentvolumeclaims/")) {
+    return "A claim whose volume was erased returns as Lost, without its data.";
+  }
+  const bool is_in_api_group = contains(parent_segment(parent(resource)), ".");
+  if (is_in_api_group && !resource.ends_with("/customresourcedefinitions/") &&
+      !resource.ends_with("/apiservices/")) {
+    return "A custom object needs its CustomResourceDefinition. If that was deleted too, revert it "
+           "first, or Kubernetes cannot list the object, and deletes its dependents again.";
+  }
+  return {};
+}
+
+// A running garbage collector remembers deleted owners, so no order of writing is enough.
+void add_procedure(Plan& plan) {
+  for (const Step& step : plan.steps) {
+    if (!step.skipped.empty() || !step.is_object()) {
+      continue;
+    }
+    plan.notes.insert(
+        "WARNING: Pause Kubernetes first, or it may delete or replace these objects again. Scale "
+        "down their "
+        "operators, and stop kube-controller-manager on every control-plane node (on k3s, restart "
+        "with --disable-controller-manager). After the revert, start both again at once, because "
+        "no Pod is replaced meanwhile.");
+    if (const std::string_view caveat = caveat_for(step.key); step.past && !caveat.empty()) {
+      plan.notes.emplace(caveat);
+    }
+  }
+}
+
 bool is_written_before(const Step& a, const Step& b) {
   return std::tie(a.stage, a.depth) < std::tie(b.stage, b.depth);
 }
@@ -421,6 +464,8 @@ std::string_view Step::action() const {
   return mod_revision == 0 ? "restore" : "change";
 }
 
+bool Step::is_object() const { return is_live_object || (past && values::is_object(past->value)); }
+
 std::string Plan::summary() const {
   const auto count = [&](std::string_view action) {
     return std::ranges::count(steps, action, &Step::action);
@@ -514,13 +559,7 @@ Plan Planner::finish(const Questions& questions) {
   if (!scope_.is_forced) {
     skip_hazards(plan, objects, questions, still_terminating(plan, terminating_));
   }
-  for (std::size_t i = 0; i < objects.size(); ++i) {
-    if (plan.steps[i].action() == "restore" && objects[i] && !objects[i]->owner_uids.empty()) {
-      plan.notes.insert(
-          "Kubernetes deletes an object whose owner is missing, and controllers may "
-          "create surplus Pods meanwhile. If you can, stop kube-controller-manager first.");
-    }
-  }
+  add_procedure(plan);
   place_after_owners(plan.steps, objects);
   std::ranges::stable_sort(plan.steps, is_written_before);
   return plan;

@@ -76,6 +76,8 @@ struct Step {
 
   // Returns "skip", "delete", "restore" or "change".
   std::string_view action() const;
+  // Returns true if the past or the present value belongs to Kubernetes, even if it is encrypted.
+  bool is_object() const;
 };
 
 // What a revert would do.

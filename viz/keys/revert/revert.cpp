@@ -3,7 +3,6 @@
 #include "net/etcdclient/scan.hpp"
 
 #include <algorithm>
-#include <utility>
 
 namespace graftd::viz::revert {
 namespace {
@@ -145,19 +144,28 @@ void write_steps(etcdclient::Client& client,
   constexpr std::size_t batch_bytes_max = 512 << 10;
   std::vector<Step*> batch;
   std::size_t bytes = 0;
+  const auto flush = [&] {
+    if (!batch.empty()) {
+      write_batch(client, batch, on_done);
+    }
+    batch.clear();
+    bytes = 0;
+  };
   for (Step& step : steps) {
-    if (batch.size() == batch_keys_max || bytes >= batch_bytes_max) {
-      write_batch(client, std::exchange(batch, {}), on_done);
-      bytes = 0;
+    if (!step.skipped.empty()) {
+      continue;
     }
-    if (step.skipped.empty()) {
-      batch.push_back(&step);
-      bytes += step.key.size() + (step.past ? step.past->value.size() : 0);
+    const bool stands_alone = step.is_object();
+    if (stands_alone) {
+      flush();
+    }
+    batch.push_back(&step);
+    bytes += step.key.size() + (step.past ? step.past->value.size() : 0);
+    if (stands_alone || batch.size() == batch_keys_max || bytes >= batch_bytes_max) {
+      flush();
     }
   }
-  if (!batch.empty()) {
-    write_batch(client, batch, on_done);
-  }
+  flush();
 }
 
 }  // namespace graftd::viz::revert

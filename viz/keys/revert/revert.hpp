@@ -31,7 +31,9 @@ Revision read_keys(etcdclient::Client& client,
 Questions ask(etcdclient::Client& client);
 
 // Writes the steps that are not skipped, in their order, and calls `on_done` after each. A step
-// that cannot be written gets a reason in Step::skipped first.
+// that cannot be written gets a reason in Step::skipped first. Each Kubernetes object gets a
+// revision of its own, because a Kubernetes client resumes a watch after the revision of its last
+// event, and would miss the rest of that revision.
 void write_steps(etcdclient::Client& client,
                  std::span<Step> steps,
                  const std::function<void(const Step&)>& on_done);

@@ -73,8 +73,31 @@ class RevertGraftd(ArchiveCase):
         self.assertIn("stop kube-controller-manager", printed)
         written = self.revisions()
         self.assertEqual(set(written), {key for stage in stages for key in stage})
-        for owners, dependents in zip(stages, stages[1:]):  # One transaction may write both.
-            self.assertLessEqual(max(map(written.get, owners)), min(map(written.get, dependents)))
+        for owners, dependents in zip(stages, stages[1:]):
+            self.assertLess(max(map(written.get, owners)), min(map(written.get, dependents)))
+
+    def test_each_object_gets_a_revision_and_the_preview_asks_for_a_pause(self):
+        source, _ = self.start_source()
+        encrypted = b"k8s:enc:aescbc:v1:key:..."
+        custom = json.dumps({"apiVersion": "example.com/v1", "kind": "Db", "metadata": {"name": "a"}}).encode()
+        caveats = {"/registry/cronjobs/shop/a": "repeat a run", "/registry/services/specs/shop/a": "node ports",
+                   "/registry/persistentvolumeclaims/shop/a": "returns as Lost",
+                   "/registry/example.com/dbs/shop/a": "needs its CustomResourceDefinition"}
+        objects = {**dict.fromkeys(caveats, encrypted), "/registry/example.com/dbs/shop/b": custom,
+                   "/registry/configmaps/shop/a": kubernetes_objects.encode("ConfigMap", "shop", "a")}
+        plain = {f"plain/{number}": b"text" for number in range(10)}
+        good = self.write({**objects, **plain})
+        delete(source, **ALL_KEYS)
+        self.assertNotIn("kube-controller-manager", self.revert("-to", good, "plain/"))
+        self.assertEqual(len(set(self.revisions().values())), 1)
+        for key, caveat in caveats.items():
+            printed = self.revert("-to", good, "-force", "-exact", key)
+            self.assertIn("stop kube-controller-manager on every control-plane node", printed)
+            self.assertEqual([text for text in caveats.values() if text in printed], [caveat])
+        delete(source, **ALL_KEYS)
+        self.revert("-to", good, "-force", "")
+        written = self.revisions()
+        self.assertEqual(len(set(written.values())), len(objects) + 1, written)
 
     def test_pods_and_jobs_are_left_to_their_controllers_unless_their_keys_are_named(self):
         source, _ = self.start_source()
