@@ -96,7 +96,25 @@ class WorkingCopy {
   std::string path_;
 };
 
-void require_complete_store(const store::DataDirectory& directory, const ExportFlags& flags) {
+void check_fence(const store::DataDirectory& directory,
+                 const ExportFlags& flags,
+                 boost::json::array& losses) {
+  if (const std::optional<std::string> damage = store::etcd::find_fence_damage(directory.path())) {
+    if (!flags.salvage) {
+      throw std::runtime_error(*damage + store::etcd::fence_damage_advice);
+    }
+    losses.emplace_back(to_valid_utf8(*damage + "; it has none of graftd's data"));
+  } else if (store::etcd::has_unfenced_database(directory.path())) {
+    throw std::runtime_error(
+        fmt::format("{} is a database of etcd, which may be newer than graftd's data; take a "
+                    "snapshot with etcd, or move that file away if graftd's data is current",
+                    directory.path_of(store::etcd::database_file)));
+  }
+}
+
+void require_complete_store(const store::DataDirectory& directory,
+                            const ExportFlags& flags,
+                            boost::json::array& losses) {
   Record record;
   try {
     directory.check_format();
@@ -108,12 +126,7 @@ void require_complete_store(const store::DataDirectory& directory, const ExportF
       throw;
     }
   }
-  if (store::etcd::has_unfenced_database(directory.path())) {
-    throw std::runtime_error(
-        fmt::format("{} is a database of etcd, which may be newer than graftd's data; take a "
-                    "snapshot with etcd, or move that file away if graftd's data is current",
-                    directory.path_of(store::etcd::database_file)));
-  }
+  check_fence(directory, flags, losses);
   if (record.stage == Record::Stage::converting ||
       (record.relies_on_etcd() && !flags.salvage && !directory.contains("identity"))) {
     throw std::runtime_error(
@@ -135,7 +148,7 @@ FinalState read_state(const std::string& member,
                       const ExportFlags& flags,
                       boost::json::array& losses) {
   const store::DataDirectory original(member);
-  require_complete_store(original, flags);
+  require_complete_store(original, flags, losses);
   cli::raise_open_file_limit();  // All value files stay open.
   const WorkingCopy copy(file);
   copy.copy_from(original);

@@ -1,5 +1,7 @@
 #include "store/etcd/fence.hpp"
 
+#include "store/etcd/bolt_file.hpp"
+
 #include <fmt/core.h>
 
 #include <cerrno>
@@ -65,6 +67,29 @@ bool has_unfenced_database(const std::string& member_directory) {
                                  std::generic_category().message(errno)));
   }
   return header != fence_header;
+}
+
+std::optional<std::string> find_fence_damage(const std::string& member_directory) {
+  constexpr std::size_t meta_pages_bytes_max = 2 * (64 << 10);
+  const std::string path = files::path(member_directory) / database_file;
+  const FileDescriptor file(open(path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
+  if ((!file && (errno == ENOENT || errno == ENOTDIR)) || is_fence(path)) {
+    return std::nullopt;
+  }
+  std::string start(meta_pages_bytes_max, '\0');
+  const ssize_t size = file ? read(file.get(), start.data(), start.size()) : -1;
+  if (size < 0) {
+    return fmt::format("cannot read {}, the fence that keeps etcd from starting: {}",
+                       path,
+                       std::generic_category().message(errno));
+  }
+  start.resize(static_cast<std::size_t>(size));
+  try {
+    const BoltFile database(start);
+    return std::nullopt;
+  } catch (const CorruptFileError&) {
+    return path + ", the fence that keeps etcd from starting, is damaged";
+  }
 }
 
 void fence(DataDirectory& directory) {

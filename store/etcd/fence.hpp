@@ -2,6 +2,7 @@
 
 #include "store/data_directory.hpp"
 
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -35,6 +36,15 @@ std::string find_file_in_fence(const std::string& member_directory);
 // Returns true if `member_directory` has a database on which etcd would start. Throws StoreError if
 // the file in its place cannot be read, because it may just as well be the fence.
 bool has_unfenced_database(const std::string& member_directory);
+
+// Returns a message if the file in the place of the fence is unreadable, or is neither the fence
+// nor a database of etcd. Call it only for a directory that has graftd's data.
+std::optional<std::string> find_fence_damage(const std::string& member_directory);
+
+// What to do about the message of find_fence_damage().
+constexpr const char* fence_damage_advice =
+    "; it has none of graftd's data, so unless etcd has run here since graftd did, move it out of "
+    "the directory, and try again";
 
 // Puts up the fence, and keeps etcd's database as `fenced_database_file`. Durable on return; after
 // a crash, etcd either starts on its data or not at all. Throws StoreError.

@@ -4,6 +4,7 @@
 #include "core/kv/mvcc/freed_value.hpp"
 #include "core/replica/base/applied_state.hpp"
 #include "core/text/json_writer.hpp"
+#include "store/database_file.hpp"
 #include "store/log/files.hpp"
 #include "store/log/repair.hpp"
 #include "store/log/wal_check.hpp"
@@ -178,6 +179,20 @@ Database open_damaged(const DataDirectory& directory, const std::string& name, J
   constexpr int size_offset = 28;
   std::fstream(directory.real_path_of(name)).seekp(size_offset).write("\0\0\0\0", 4);
   return {directory.real_path_of(name), journal};
+}
+
+// The first page has only SQLite's header and the schema. Both are alike in every state.db, because
+// the tables are created in one order and their root pages never move. The page of an empty
+// database therefore replaces it, whether it is damaged or not.
+Database open_damaged_state(DataDirectory& directory) {
+  const std::string empty = "empty-state.db";
+  create_database(directory, empty, Journal::rollback, [](Database& database) {
+    create_tables(database, {}, {});
+  });
+  const std::string page = directory.read(empty, page_bytes(Journal::rollback)).value();
+  directory.remove(empty);
+  std::fstream(directory.real_path_of("state.db")).write(page.data(), std::ssize(page));
+  return open_damaged(directory, "state.db", Journal::rollback);
 }
 
 // What is intact in one file of the log.
@@ -404,8 +419,7 @@ void apply_abandoned_writes(kv::StateMachine& store,
 class StateSalvage {
  public:
   StateSalvage(DataDirectory& directory, const LossCallback& on_loss)
-      : state_(directory, open_damaged(directory, "state.db", Journal::rollback)),
-        on_loss_(on_loss) {}
+      : state_(directory, open_damaged_state(directory)), on_loss_(on_loss) {}
 
   // Without the row that describes the snapshot, the result is at log index 0.
   kv::Snapshot run() {

@@ -242,6 +242,9 @@ std::string find_etcd_database(const Options& options, const formation::Record& 
   const std::string fenced = member + "/" + store::etcd::fenced_database_file;
   const bool is_converting = record.stage == formation::Record::Stage::converting;
   const bool has_store = !is_converting && has_store_files(member);
+  if (const auto damage = has_store ? store::etcd::find_fence_damage(member) : std::nullopt) {
+    refuse(options, *damage + store::etcd::fence_damage_advice);
+  }
   const bool is_unfenced = store::etcd::has_unfenced_database(member);
   if (const std::string file = store::etcd::find_file_in_fence(member); !file.empty()) {
     refuse(options,

@@ -353,6 +353,26 @@ TEST_CASE("any file may be truncated anywhere, and whatever it costs is reported
   }
 }
 
+TEST_CASE("any block of state.db may be lost, and those of the first page cost no key") {
+  constexpr std::size_t block_bytes = 4096;
+  StoppedNode node;
+  std::string& bytes = node.files.at("state.db");
+  const std::string intact = bytes;
+  for (std::size_t offset = 0; offset < intact.size(); offset += block_bytes) {
+    for (const char filler : {'\0', '\xff', 'x'}) {
+      INFO("at ", offset, " with ", int{filler});
+      bytes = intact;
+      bytes.replace(offset, block_bytes, block_bytes, filler);
+      const store::state::FinalState state = node.salvage();
+      check_losses_are_reported(node, state.store);
+      if (offset < store::page_bytes(store::Journal::rollback)) {
+        CHECK((values_of(state.store) == values_of(node.source.state)));
+        CHECK(state.store.auth() == node.source.state.auth());
+      }
+    }
+  }
+}
+
 // Most bytes are padding or part of a large value, and one of many suffices for those.
 TEST_CASE("a flipped bit anywhere is salvaged, and whatever it costs is reported" *
           doctest::test_suite("slow")) {
@@ -370,7 +390,14 @@ TEST_CASE("a flipped bit anywhere is salvaged, and whatever it costs is reported
       const std::string file = name;
       INFO(file, " at ", offset, " with mask ", int{mask});
       bytes[offset] ^= mask;
-      CHECK(store_error_of([&] { check_losses_are_reported(node, node.salvage().store); }) == "");
+      const auto salvage = [&] {
+        const store::state::FinalState state = node.salvage();
+        check_losses_are_reported(node, state.store);
+        if (file == "state.db" && offset < store::page_bytes(store::Journal::rollback)) {
+          CHECK((values_of(state.store) == values_of(node.source.state)));
+        }
+      };
+      CHECK(store_error_of(salvage) == "");
       bytes[offset] ^= mask;
     }
   }

@@ -1,6 +1,7 @@
 """Tests `graftd export`, which writes a backup from the directory of a stopped node, even a damaged one."""
 
 import contextlib
+import itertools
 import json
 import os
 import pathlib
@@ -157,6 +158,34 @@ class Salvage(ExportTestCase):
     def test_an_intact_directory_has_no_losses(self):
         self.assertEqual(json.loads(self.export(self.stopped_node(), "-salvage", "-json"))["losses"], [])
         self.assertEqual(self.exported_pairs(), self.pairs)
+
+    def test_any_block_of_the_first_page_or_the_fence_may_be_lost(self):
+        node = self.stopped_node()
+        fence = pathlib.Path(node.data_file("snap/db"))
+        for path in (pathlib.Path(node.data_file("state.db")), fence):
+            intact = path.read_bytes()
+            for offset, filler in itertools.product(range(0, 16384, 4096), (b"\0", b"\xff")):
+                with self.subTest(file=path.name, offset=offset, filler=filler):
+                    path.write_bytes(intact[:offset] + filler * 4096 + intact[offset + 4096:])
+                    losses = json.loads(self.export(node, "-salvage", "-json"))["losses"]
+                    self.assertTrue(offset > 0 or str(path) in losses[0], losses)
+                    self.assertEqual(self.exported_pairs(), self.pairs)
+            path.write_bytes(intact)
+        fence.write_bytes(b"")
+        self.assertIn("the fence that keeps etcd from starting, is damaged", self.export(node, "-salvage"))
+        fence.unlink()
+        fence.mkdir()  # Reading it fails.
+        self.assertIn(f"Damage: cannot read {fence}", self.export(node, "-salvage"))
+        self.assertEqual(self.exported_pairs(), self.pairs)
+
+    def test_another_format_number_in_the_first_page_is_damage(self):
+        node = self.stopped_node()
+        for number in (1, 9):
+            with open(node.data_file("state.db"), "r+b") as file:
+                file.seek(60)
+                file.write(number.to_bytes(4, "big"))
+            self.export(node, "-salvage")
+            self.assertEqual(self.exported_pairs(), self.pairs)
 
     def test_a_flipped_bit_in_the_snapshot_loses_only_the_keys_that_are_named(self):
         node = self.stopped_node()
