@@ -38,6 +38,10 @@ constexpr std::size_t request_divisor = 3;
 // gets, and what an eviction releases in addition, so that the accounts are seldom compared.
 constexpr std::size_t little_divisor = 32;
 
+// What is reserved for a response of 64 KiB, which exists twice while it is encoded. It fits the
+// initial window of an HTTP/2 stream, and so leaves at once even for a slow client.
+constexpr std::size_t short_response_reservation_max = 2 * (64 << 10);
+
 // How long a large request or response waits before it evicts a much larger user.
 constexpr std::chrono::seconds eviction_delay{2};
 
@@ -337,6 +341,12 @@ bool ClientAccount::can_allocate(std::size_t bytes) {
 
 Charge ClientAccount::try_reserve(MemoryUse use, std::size_t bytes, Turn& turn) {
   ensure(use != MemoryUse::standing, "only memory that is released by itself is waited for");
+  // Such a response passes the waiters. It does not count as memory of their kind, or a stream of
+  // them would keep the guaranteed share occupied.
+  if (use == MemoryUse::response && bytes <= short_response_reservation_max && !is_evicted_ &&
+      budget_->fits(bytes, large_percent)) {
+    return charge(Resource::memory, bytes);
+  }
   if (!budget_->reserve(*this, use, bytes, turn)) {
     return {};
   }

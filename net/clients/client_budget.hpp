@@ -37,12 +37,12 @@
 //
 // Standing memory is that of connections and watches, which waiting does not release.
 //
-// Waiting always ends. A large call reserves memory in three steps: for its upload, for the copies
-// of its request, and for its response. While it holds one kind, it waits only for a later kind,
-// and a response waits only for its client. Each kind has a guaranteed share, in which the oldest
-// waiter runs however full the memory is, and no newer one may take the room that the oldest needs.
-// What the waiting requests hold is thus never what they wait for. A client that stalls while
-// others wait loses its stream after five seconds.
+// Waiting cannot deadlock. A large call reserves memory in three steps: for its upload, for the
+// copies of its request, and for its response. While it holds one kind, it waits only for a later
+// kind, and a response waits only for its client. Each kind has a guaranteed share, and the oldest
+// waiter runs once the transfers of its kind hold no more than that share. Enough slow transfers
+// therefore delay the large ones behind them. A client that stalls while others wait loses its
+// stream after five seconds. A response of up to 64 KiB does not wait while it fits below 82%.
 //
 // The largest consumer is found from the top down: the user who holds the most, that user's address
 // that holds the most, and that address's connection that holds the most. Opening more connections
