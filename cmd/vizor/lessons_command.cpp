@@ -10,8 +10,13 @@
 #include <boost/asio/signal_set.hpp>
 #include <fmt/core.h>
 
+#include <cerrno>
+#include <filesystem>
+#include <fstream>
 #include <iostream>
+#include <optional>
 #include <stdexcept>
+#include <system_error>
 
 // `graftd vizor lessons`: a vizor without a cluster, whose web UI opens on the Raft lessons.
 
@@ -32,17 +37,41 @@ HostPort parse_lessons_address(const std::string& flag) {
   return address;
 }
 
-void validate_lesson_file(const std::string& path) {
-  const viz::server::ReplayOutcome outcome = replay_in_child(viz::server::read_lesson_file(path));
+std::string read_lesson_file(const std::string& path) {
+  std::error_code error;
+  const std::uintmax_t size = std::filesystem::file_size(path, error);
+  if (!error && size > viz::server::script_bytes_max) {
+    throw std::runtime_error(fmt::format("{} has {} bytes, but a lesson can have at most {}",
+                                         path,
+                                         size,
+                                         viz::server::script_bytes_max));
+  }
+  std::string text(error ? 0 : size, '\0');
+  if (!error && !std::ifstream(path).read(text.data(), static_cast<std::streamsize>(size))) {
+    error.assign(errno, std::generic_category());
+  }
+  if (error) {
+    throw std::runtime_error(fmt::format("cannot read {}: {}", path, error.message()));
+  }
+  return text;
+}
+
+// The file is read only once. It may lie where another user can replace it with a link to a private
+// file, which the server would then send to anyone on this machine.
+std::optional<std::string> load_lesson(const std::string& path) {
+  if (path.empty()) {
+    return std::nullopt;
+  }
+  std::string script = read_lesson_file(path);
+  const viz::server::ReplayOutcome outcome = replay_in_child(script);
   if (const auto* error = std::get_if<viz::server::ReplayError>(&outcome)) {
     throw std::runtime_error(fmt::format("{}:{}: {}", path, error->line, error->message));
   }
+  return script;
 }
 
 int serve_lessons(const HostPort& address, const std::string& file) {
-  if (!file.empty()) {
-    validate_lesson_file(file);
-  }
+  const std::optional<std::string> script = load_lesson(file);
   logging::initialize("vizor", logging::Level::info);
   boost::asio::io_context loop(1);
   viz::server::Server server(loop,
@@ -51,7 +80,7 @@ int serve_lessons(const HostPort& address, const std::string& file) {
                               .open_files_max = cli::raise_open_file_limit(),
                               .replay_scenario = replay_in_child,
                               .opens_lessons = true,
-                              .lesson_file = file,
+                              .lesson_script = script,
                               .logger = log_vizor_notice});
   server.listen();
   boost::asio::signal_set signals(loop, SIGINT, SIGTERM);
@@ -78,8 +107,8 @@ void add_lessons_commands(cli::Command& graftd, cli::Command& vizor) {
        .summary = "learn Raft by delivering its messages one by one",
        .description = "Serves a course on Raft. Each lesson is a script that drives graftd's own "
                       "Raft code, and you can leave it at any step to drop messages, fire timers "
-                      "or crash servers. FILE is a lesson of your own, which is read again when "
-                      "you reload the web UI; see docs/reference/scenarios.md.",
+                      "or crash servers. FILE is a lesson of your own, which is read once, at the "
+                      "start; see docs/reference/scenarios.md.",
        .standalone = true,
        .examples = "graftd vizor lessons\n"
                    "graftd vizor lessons my-lesson.scenario"});

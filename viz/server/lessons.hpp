@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <optional>
 #include <string>
 #include <variant>
 
@@ -31,12 +32,8 @@ using ScenarioRunner = std::function<ReplayOutcome(const std::string& script)>;
 // "message"}.
 http::Response replay_response(ReplayOutcome outcome);
 
-// Returns the text of a lecturer's script. Throws std::runtime_error if the file cannot be read or
-// exceeds script_bytes_max.
-std::string read_lesson_file(const std::string& path);
-
-// Returns the response to GET /api/lessons: {"course": [{"id", "text"}], "file"}. `file` is the
-// present text of `lesson_file`, or null if that path is empty.
-http::Response lessons_response(const std::string& lesson_file);
+// Returns the response to GET /api/lessons: {"course": [{"id", "text"}], "file"}. `file` is
+// `lesson_script`, or null.
+http::Response lessons_response(const std::optional<std::string>& lesson_script);
 
 }  // namespace graftd::viz::server

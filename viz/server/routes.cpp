@@ -48,7 +48,7 @@ http::Response handle_asset(const Impl& server, const http::Request& request) {
 }
 
 http::Response handle_lessons(const Impl& server) {
-  return lessons_response(server.options.lesson_file);
+  return lessons_response(server.options.lesson_script);
 }
 
 http::Response handle_unknown_api(const Impl&) {

@@ -107,7 +107,7 @@ struct Options {
   // Replays the scripts of the Raft lessons. If empty, the lessons do not work.
   ScenarioRunner replay_scenario{};
   bool opens_lessons = false;  // The path "/" shows the lessons instead of a cluster.
-  std::string lesson_file{};   // If not empty, the lessons open this script first.
+  std::optional<std::string> lesson_script{};  // If set, the lessons open this text first.
   // Receives the server's log messages, including the audit log.
   NoticeLogger logger = [](const LogNotice&) {};
 };

@@ -36,6 +36,15 @@ class Lessons(unittest.TestCase):
                     self.assertTrue(result["title"] and result["source"], lesson["id"])
                     self.assertEqual([check for check in result["checks"] if check["verdict"] in bad], [], lesson["id"])
 
+    def test_a_lesson_that_is_replaced_by_a_link_reveals_no_other_file(self):
+        lesson, private = pathlib.Path(self.directory, "homework.scenario"), pathlib.Path(self.directory, "private")
+        lesson.write_text(ELECTED, encoding="ascii")
+        private.write_text("secret", encoding="ascii")
+        with Vizor(self.directory, "lessons", str(lesson)) as vizor:
+            lesson.unlink()
+            lesson.symlink_to(private)
+            self.assertEqual(vizor.get_json("/api/lessons")["file"], ELECTED)
+
     def test_a_harmful_script_ends_only_its_own_replay(self):
         with Vizor(self.directory, "lessons") as vizor:
             for script, line, message in (
