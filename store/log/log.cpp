@@ -132,7 +132,7 @@ struct LogStore::Impl {
 
   bool has_displaced_database() const;
   bool commit(const raft::LogWrite& write);
-  void run_maintenance(int pages);
+  void run_maintenance(int pages, int delay_pages);
   void release_space();
   void shrink(Index saved);
   void begin_segment();
@@ -154,7 +154,7 @@ struct LogStore::Impl {
   std::uint64_t segment_bytes = 0;           // The size of the entries in the current segment.
   std::uint64_t wal_entry_bytes = 0;         // The part of that added since the last checkpoint.
   int checkpoint_threshold = wal_pages_max;  // In WAL pages.
-  int maintenance_postponed_until = 0;       // In WAL pages.
+  int maintenance_postponed_until = 0;       // In WAL pages; 0 unless it has been postponed.
   int recorded_wal_pages = 0;  // The part of the WAL that the `identity` file vouches for.
   // True from a checkpoint until the next commit, which must call rewrite_metadata_rows().
   bool wal_is_new = false;
@@ -225,16 +225,22 @@ void LogStore::Impl::shrink(Index saved) {
   }
 }
 
-void LogStore::Impl::run_maintenance(int pages) {
+void LogStore::Impl::run_maintenance(int pages, int delay_pages) {
   const auto wal_bytes = static_cast<std::uint64_t>(database().wal_pages()) * wal_page_bytes;
   const auto bytes_min = static_cast<std::uint64_t>(pages) * wal_page_bytes;
   if (database().wal_pages() < maintenance_postponed_until || is_identity_file_stale) {
     return;
   }
-  if (segment_bytes >= bytes_min && !needs_previous()) {
+  const bool is_segment_due = segment_bytes >= bytes_min && !needs_previous();
+  const bool is_checkpoint_due =
+      wal_bytes >= bytes_min &&
+      wal_entry_bytes <= std::min(checkpoint_bytes_max, wal_bytes / checkpoint_gain_min);
+  if ((is_segment_due || is_checkpoint_due) && delay_pages > 0 &&
+      maintenance_postponed_until == 0) {
+    maintenance_postponed_until = database().wal_pages() + delay_pages;
+  } else if (is_segment_due) {
     begin_segment();
-  } else if (wal_bytes >= bytes_min &&
-             wal_entry_bytes <= std::min(checkpoint_bytes_max, wal_bytes / checkpoint_gain_min)) {
+  } else if (is_checkpoint_due) {
     checkpoint();
   } else if (database().wal_pages() >= recorded_wal_pages + 2 * pages) {
     // A WAL that is cut between two transactions looks valid. This limits what can go unnoticed.
@@ -632,9 +638,9 @@ void LogStore::release_space(Index saved) {
   }
 }
 
-void LogStore::run_maintenance(int pages) {
+void LogStore::run_maintenance(int pages, int delay_pages) {
   try {
-    impl_->run_maintenance(pages);
+    impl_->run_maintenance(pages, delay_pages);
   } catch (const std::runtime_error& error) {
     abort_on_failed_write(impl_->path(), error);
   }

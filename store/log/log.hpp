@@ -58,6 +58,9 @@ StorageId random_storage_id();
 // exception is a full disk in try_write(), which is detected before the fsync.
 class LogStore {
  public:
+  // The usual argument of run_maintenance(), which is 2 MiB.
+  static constexpr int maintenance_pages = 512;
+
   // Returns true if `directory` has been initialized for a node, even if some of its files are
   // missing: that is, if raft.db, its WAL or the `identity` file exists.
   static bool exists(const DataDirectory& directory);
@@ -132,7 +135,10 @@ class LogStore {
   // Begins a new segment if the current one has `pages` pages of entries and the previous one is
   // compacted, or performs a checkpoint if the WAL has that many pages and few entries. Call it
   // between writes. A full disk postpones the work; any other failure aborts the process.
-  void run_maintenance(int pages = 512);
+  //
+  // Work that has just fallen due waits until the WAL has grown by another `delay_pages`. All
+  // members write the same log, so without different delays they would pause at the same entry.
+  void run_maintenance(int pages = maintenance_pages, int delay_pages = 0);
   // Compacts the stored log through `saved`, an entry that a durable snapshot includes, and frees
   // the disk space of compacted segments instead of keeping it for reuse. The caller may keep these
   // entries in memory and compact them later. Call it between writes while the disk is nearly full.

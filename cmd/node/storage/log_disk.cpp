@@ -22,6 +22,7 @@ LogDisk::LogDisk(store::log::LogStore store,
       snapshot_writer_(snapshot_writer),
       callbacks_(std::move(callbacks)),
       space_(options.member_directory(), options.replica.disk_reserve),
+      random_(options.replica.seed),
       writer_(writer_callbacks()) {}
 
 void LogDisk::scrub(std::uint64_t bytes,
@@ -35,9 +36,17 @@ LogWriterThread::Callbacks LogDisk::writer_callbacks() {
                 return !snapshot_writer_.displaced_file() && store_.try_write(write);
               },
           .check_space = [this](bool out_of_space) { check_space(out_of_space); },
-          .run_maintenance = [this] { store_.run_maintenance(); },
+          .run_maintenance = [this] { run_maintenance(); },
           .record_synced = [this] { store_.record_synced(); },
           .on_damage = callbacks_.on_damage};
+}
+
+// A write waits for a majority of the disks, so the members must not pause their logs together. A
+// nearly full disk cannot afford the longer WAL.
+void LogDisk::run_maintenance() {
+  constexpr int pages = store::log::LogStore::maintenance_pages;
+  const int delay_pages = is_short_ ? 0 : 1 + static_cast<int>(random_.below(pages));
+  store_.run_maintenance(pages, delay_pages);
 }
 
 // Returns false while the next start would not find a file that the member has open. The member

@@ -2,6 +2,7 @@
 
 #include "cmd/node/options/options.hpp"
 #include "cmd/node/storage/disk_threads.hpp"
+#include "core/base/random.hpp"
 #include "store/log/log.hpp"
 
 #include <cstdint>
@@ -47,6 +48,7 @@ class LogDisk {
 
  private:
   LogWriterThread::Callbacks writer_callbacks();
+  void run_maintenance();
   bool check_files();
   void check_space(bool out_of_space);
 
@@ -55,6 +57,7 @@ class LogDisk {
   const Callbacks callbacks_;
   DiskSpaceMonitor space_;
   bool is_short_ = false;
+  Random random_;
   LogWriterThread writer_;
 };
 

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "core/base/random.hpp"
+#include "core/hash/digest.hpp"
 #include "core/kv/snapshot_reader.hpp"
 #include "core/raft/raft.hpp"
 #include "core/replica/base/applied_state.hpp"
@@ -82,6 +84,7 @@ class SnapshotManager {
   Instant next_check_after(const Timestamps& now) const;
   // Returns true if a snapshot should be saved now. Also schedules the next periodic check.
   bool check_save_due(const Timestamps& now);
+  std::uint64_t draw_unsaved_bytes_max();
   void save(StepContext& ctx);
   void on_saved(StepContext& ctx, event::SnapshotEnd saved, const SnapshotWritten& written);
 
@@ -95,7 +98,9 @@ class SnapshotManager {
 
   SnapshotPacer pacer_{options_};
   Instant next_check_;
+  Random random_{digest_of(self_.text, {options_.seed}).value};
   std::uint64_t unsaved_bytes_ = 0;
+  std::uint64_t unsaved_bytes_max_ = draw_unsaved_bytes_max();  // The next save begins here.
   Revision saved_compacted_;         // The compacted revision of the latest snapshot.
   std::uint64_t saved_store_bytes_;  // The size of the store at that time.
   Index urgent_index_;

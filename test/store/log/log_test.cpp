@@ -252,6 +252,26 @@ TEST_CASE("small commits are checkpointed, so the WAL stays small") {
   CHECK(directory.file_size("raft.db-wal") < 5 << 19);
 }
 
+TEST_CASE("maintenance that falls due is postponed once, by the first delay that it is given") {
+  const auto largest_wal_pages = [](int delay_pages) {
+    const ScratchDirectory scratch;
+    store::DataDirectory directory(scratch / "data");
+    LogStore log = LogStore::create(directory, new_identity("node0"), raft::RecoveredLog());
+    Position last;
+    for (int i = 0; i < 200; ++i) {
+      const Entry entry = entry_after(last, {1}, kv::encode_command(kv::Put{{{"key", "value"}}}));
+      log.write({.entries = {entry}});
+      log.run_maintenance(50, delay_pages);
+      last = position_of(entry);
+    }
+    return static_cast<int>(directory.file_size("raft.db-wal") / (4096 + 24));
+  };
+  const int undelayed = largest_wal_pages(0);
+  for (const int delay_pages : {20, 50}) {
+    CHECK(std::abs(largest_wal_pages(delay_pages) - undelayed - delay_pages) <= 5);
+  }
+}
+
 TEST_CASE("large entries that are compacted in time never reach a database file") {
   const ScratchDirectory scratch;
   std::vector<Entry> entries;
