@@ -32,11 +32,17 @@
 // after catching up (thesis §4.2.1).
 //
 // If no quorum is intact, as after all machines were restored from copies that were taken in turn,
-// an intact candidate needs the votes of all voters. The winner has the most advanced log that
-// still exists, and a term that no voter has used. It pardons the voters, and readmits them without
-// a demotion. Rolled-back servers that have resumed service hold a second history, which only an
-// operator may discard. A rolled-back server therefore never campaigns, and does not vote even in
-// such an election if it has committed entries since its snapshot.
+// an intact candidate needs the votes of all voters. The winner has the most advanced log among the
+// voters of its configuration, and a term that none of them has used. It pardons the voters, and
+// readmits them without a demotion. Rolled-back servers that have resumed service hold a second
+// history. A rolled-back server therefore never campaigns, and does not vote even in such an
+// election while it knows that it has committed entries since its snapshot.
+//
+// Limits. These rules preserve acknowledged writes only if a majority of the voters is intact. A
+// rolled-back majority is outside Raft's model, and can lose such writes even if it is detected
+// (the scenarios M25_limit_*): a write that only a learner still has, the writes of members that
+// the winner's outdated configuration lacks, and a second history whose servers have restarted and
+// forgotten their commit index.
 //
 // A server that has replaced damaged files at its start reports itself as rolled back. It votes in
 // no election until its log has the readmission, and thus every entry that was committed before.
