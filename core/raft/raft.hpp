@@ -232,6 +232,12 @@ class Raft {
   // Removes and returns the confirmations since the last call, in order of read ID.
   std::vector<ConfirmedReads> drain_confirmed_reads();
 
+  // Returns the index of the latest confirmation since the start, whether or not it has been
+  // drained.
+  std::optional<Index> latest_read_index() const {
+    return last_confirmed_.last_read == 0 ? std::nullopt : std::optional(last_confirmed_.index);
+  }
+
   // Advances a follower's commit index to `committed`, but no further than its log is known to
   // match the leader's. The value must come from a message of the current leader, such as a
   // ForwardReply. This saves waiting for the next AppendEntries.
@@ -699,10 +705,10 @@ class Raft {
   // The number of the event that caused the latest proposal or read of this batch.
   std::uint64_t batch_cause_ = 0;
 
-  // Read IDs, with last_confirmed_read_ <= last_requested_read_ <= last_read_.
+  // Read IDs, with last_confirmed_.last_read <= last_requested_read_ <= last_read_.
   std::uint64_t last_read_ = 0;
   std::uint64_t last_requested_read_ = 0;  // The newest one that a read round or request covers.
-  std::uint64_t last_confirmed_read_ = 0;
+  ConfirmedReads last_confirmed_;
   Instant read_requested_at_;  // When the last ReadIndexRequest was sent.
   std::vector<ConfirmedReads> confirmed_reads_;
 };

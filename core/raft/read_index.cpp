@@ -22,10 +22,10 @@ std::uint64_t Raft::request_read(StepContext& ctx, const std::string& op_id) {
 }
 
 void Raft::add_confirmed_reads(std::uint64_t last_read, Index index) {
-  if (last_read > last_confirmed_read_) {
-    last_confirmed_read_ = last_read;
+  if (last_read > last_confirmed_.last_read) {
+    last_confirmed_ = {last_read, index};
     last_requested_read_ = std::max(last_requested_read_, last_read);
-    confirmed_reads_.push_back({last_read, index});
+    confirmed_reads_.push_back(last_confirmed_);
   }
 }
 
@@ -141,7 +141,7 @@ void Raft::send_read_request(StepContext& ctx) {
 
 void Raft::repeat_overdue_read_request(Instant now) {
   if (now - read_requested_at_ >= options_.heartbeat_interval) {
-    last_requested_read_ = last_confirmed_read_;
+    last_requested_read_ = last_confirmed_.last_read;
   }
 }
 

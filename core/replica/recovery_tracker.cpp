@@ -4,8 +4,18 @@
 
 namespace graftd::replica {
 
-void RecoveryTracker::advance(Instant now, bool may_serve) {
-  track_initial_voters(now);
+RecoveryTracker::RecoveryTracker(const raft::Identity& identity,
+                                 raft::Raft& raft,
+                                 const AppliedState& state)
+    : node_(identity.node),
+      raft_(raft),
+      state_(state),
+      needs_read_index_(identity.incarnations.size() > 1 ||
+                        raft.snapshot_position().index != Index{}) {}
+
+void RecoveryTracker::advance(StepContext& ctx, bool may_serve) {
+  request_read_index(ctx);
+  track_initial_voters(ctx.now.mono);
   if (!has_recovered_ && !awaits_voters() && may_serve) {
     advance_to_target();
   }
@@ -39,22 +49,30 @@ bool RecoveryTracker::awaits_voters() const {
 }
 
 // A leader's commit index may be too low until it has committed an entry of its term (thesis §6.4).
-// A delayed message has an old commit index too, so the log that this member started with must also
-// have been applied, or replaced in a later term.
+// The commit index in a message can be older than this process, because the message may have waited
+// in the leader's queue. Only a read index covers everything that was committed before the start.
 std::optional<Index> RecoveryTracker::index_to_recover() const {
   const std::optional<Position> applied = raft_.log().position_at(state_.index());
-  if (!applied || applied->term != raft_.term() ||
-      (applied->index < initial_last_.index && applied->term <= initial_last_.term)) {
+  if (!applied || applied->term != raft_.term()) {
     return std::nullopt;
   }
   if (raft_.is_leader()) {
     return applied->index;
   }
   const std::optional<Index> leader_commit = raft_.recent_leader_commit();
-  if (!leader_commit || !raft_.last_leader_contact()) {
+  const std::optional<Index> read_index = raft_.latest_read_index();
+  if (!leader_commit || !raft_.last_leader_contact() || (needs_read_index_ && !read_index)) {
     return std::nullopt;
   }
-  return std::max(*leader_commit, raft_.commit_index());
+  return std::max({*leader_commit, raft_.commit_index(), read_index.value_or(Index{})});
+}
+
+// Raft repeats the request until some leader has confirmed it.
+void RecoveryTracker::request_read_index(StepContext& ctx) {
+  if (needs_read_index_ && !has_requested_read_index_ && raft_.last_leader_contact()) {
+    has_requested_read_index_ = true;
+    raft_.request_read(ctx, "");
+  }
 }
 
 // Members that start together become voters one after another. The first client waits briefly for

@@ -12,12 +12,11 @@ namespace graftd::replica {
 // what it has served before, so it must not serve until a leader has brought it up to date.
 class RecoveryTracker {
  public:
-  // `node` is this member. The log of `raft` must still be the one that it started with.
-  RecoveryTracker(const NodeId& node, const raft::Raft& raft, const AppliedState& state)
-      : node_(node), raft_(raft), state_(state), initial_last_(raft.log().last_position()) {}
+  // `identity` is this member's. `raft` must still have the snapshot that it started with.
+  RecoveryTracker(const raft::Identity& identity, raft::Raft& raft, const AppliedState& state);
 
   // Call it in every pass of the replica. A member does not recover unless it `may_serve`.
-  void advance(Instant now, bool may_serve);
+  void advance(StepContext& ctx, bool may_serve);
   // Makes the member recover again, as it must after a repair.
   void restart();
 
@@ -36,13 +35,16 @@ class RecoveryTracker {
  private:
   // Returns the index that a recovering member must apply, or nullopt if it is still unknown.
   std::optional<Index> index_to_recover() const;
+  void request_read_index(StepContext& ctx);
   void track_initial_voters(Instant now);
   void advance_to_target();
 
   const NodeId& node_;
-  const raft::Raft& raft_;
+  raft::Raft& raft_;
   const AppliedState& state_;
-  const Position initial_last_;  // The end of the log at the start.
+  // False for a new member. It has served nothing, and the leader has queued no messages for it.
+  const bool needs_read_index_;
+  bool has_requested_read_index_ = false;
   std::optional<Index> target_;  // The lowest index_to_recover() so far.
   bool has_recovered_ = false;
   bool has_caught_up_ = false;

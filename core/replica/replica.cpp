@@ -166,7 +166,7 @@ class Replica::Impl {
   ValueSupplier supplier_{raft_, state_};
   DamageHandler damage_;
   LeaderTracker leader_;
-  RecoveryTracker recovery_{identity_.node, raft_, state_};
+  RecoveryTracker recovery_{identity_, raft_, state_};
   ServiceMonitor service_;
   Applier applier_{options_,
                    raft_,
@@ -654,7 +654,7 @@ void Replica::Impl::advance(StepContext& ctx, bool is_tick) {
     update_service(ctx);  // Before any further response.
   }
   pending_.on_log_progress(raft_.persisted_index(), raft_.commit_index());
-  recovery_.advance(now, may_serve);
+  recovery_.advance(ctx, may_serve);
   respond_to_watches(ctx, watches_.notify(now, leader_.is_lost()));
   const bool trusts_state = may_serve && state_.is_loaded();
   lessor_.advance(ctx, trusts_state);
