@@ -4,6 +4,7 @@
 #include "core/base/overloaded.hpp"
 #include "core/text/json_writer.hpp"
 #include "core/time/duration.hpp"
+#include "net/encoding/base64.hpp"
 #include "net/http/message.hpp"
 
 #include <fmt/core.h>
@@ -14,6 +15,7 @@
 #include <cerrno>
 #include <cstdio>
 #include <fstream>
+#include <functional>
 #include <iostream>
 #include <optional>
 #include <system_error>
@@ -140,7 +142,26 @@ std::string lease_query(const Options& options) {
   return options.lease.empty() ? "" : "lease=" + std::to_string(parse_lease_id(options.lease));
 }
 
-// Sends a single-key request and reports it to vizor. `kind` is "put", "get" or "del".
+// Returns the result of `send`, and reports the operation to vizor. `kind` is "put", "get" or
+// "del".
+cli::CallResult with_report(Context& context,
+                            std::string_view kind,
+                            const std::string& key,
+                            const std::string& value,
+                            const std::function<cli::CallResult()>& send) {
+  const std::uint64_t operation_id = context.reporter.emit_invoke(
+      kind, key, kind == "put" ? std::optional<std::string_view>(value) : std::nullopt);
+  cli::CallResult result = send();
+  const auto* response = std::get_if<http::Response>(&result);
+  context.reporter.emit_return(operation_id,
+                               operation_status(result),
+                               kind == "get" && response != nullptr && is_success(*response)
+                                   ? std::optional<std::string_view>(response->body)
+                                   : std::nullopt);
+  return result;
+}
+
+// Sends a single-key request and reports it to vizor.
 cli::CallResult call_and_report(Context& context,
                                 std::string_view kind,
                                 const std::string& method,
@@ -151,30 +172,33 @@ cli::CallResult call_and_report(Context& context,
   const std::string query =
       is_read ? read_parameters(context.options.at, context.options.local).erase(0, 1)
               : lease_query(context.options);
+  const auto send = [&] {
+    return context.cluster.call(
+        method,
+        path,
+        query,
+        value,
+        is_read ? cli::RequestKind::read : cli::RequestKind::idempotent_write,
+        condition_headers(context.options));
+  };
   // A read with parameters may return an old value, so it must not be checked for linearizability.
-  const bool is_reported = !is_read || query.empty();
-  std::uint64_t operation_id = 0;
-  if (is_reported) {
-    operation_id = context.reporter.emit_invoke(
-        kind, key, kind == "put" ? std::optional<std::string_view>(value) : std::nullopt);
+  return is_read && !query.empty() ? send() : with_report(context, kind, key, value, send);
+}
+
+// Only the response to a transaction says whether the key existed.
+int delete_and_count(Context& context, const std::string& key) {
+  const std::string txn =
+      fmt::format(R"({{"then":[{{"delete_base64":"{}"}}]}})", net::encode_base64(key));
+  cli::CallResult result = with_report(context, "del", key, "", [&] {
+    return context.cluster.call("POST", "/v1/txn", "", txn, cli::RequestKind::idempotent_write);
+  });
+  boost::json::object fields;
+  if (const auto* response = std::get_if<http::Response>(&result)) {
+    if (const std::optional<std::int64_t> count = deleted_count(*response)) {
+      fields["deleted"] = *count;
+    }
   }
-  const http::Headers condition = condition_headers(context.options);
-  cli::CallResult result =
-      context.cluster.call(method,
-                           path,
-                           query,
-                           value,
-                           is_read ? cli::RequestKind::read : cli::RequestKind::idempotent_write,
-                           condition);
-  const auto* response = std::get_if<http::Response>(&result);
-  if (is_reported) {
-    context.reporter.emit_return(operation_id,
-                                 operation_status(result),
-                                 is_read && response != nullptr && is_success(*response)
-                                     ? std::optional<std::string_view>(response->body)
-                                     : std::nullopt);
-  }
-  return result;
+  return report_write(context, std::move(result), fields);
 }
 
 // Returns true if `operands` consist of options of redis-cli's `set KEY VALUE`, such as "EX 10".
@@ -329,7 +353,13 @@ int run_del(Context& context) {
     return delete_prefix(context, context.operands.front());
   }
   expect_operands(context, 1, "del takes one key: del user");
-  return report_write(context, call_and_report(context, "del", "DELETE", context.operands.front()));
+  const std::string& key = context.operands.front();
+  if (context.options.output == OutputFormat::json && context.options.if_revision.empty() &&
+      !key.empty()) {
+    return delete_and_count(context, key);
+  }
+  // With -if-revision, success means that the key existed.
+  return report_write(context, call_and_report(context, "del", "DELETE", key), {{"deleted", 1}});
 }
 
 }  // namespace graftd::client

@@ -212,14 +212,11 @@ int delete_prefix(Context& context, const std::string& prefix) {
   if (!response) {
     return exit_unavailable;
   }
-  boost::system::error_code ec;
-  const json::value body = json::parse(response->body, ec);
-  const json::value* count =
-      !ec && is_success(*response) ? body.find_pointer("/results/0/deleted", ec) : nullptr;
-  if (count == nullptr || !count->is_int64()) {
+  const std::optional<std::int64_t> count = deleted_count(*response);
+  if (!count) {
     return report_error(context, *response);
   }
-  const std::int64_t deleted = count->get_int64();
+  const std::int64_t deleted = *count;
   if (context.options.output == OutputFormat::json) {
     context.streams.out << json::serialize(json::object{{"deleted", deleted}}) << "\n";
   } else if (context.options.output == OutputFormat::text) {

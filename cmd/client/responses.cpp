@@ -52,7 +52,15 @@ int report_error(Context& context, const http::Response& response) {
   return exit_failure;
 }
 
-int report_write(Context& context, cli::CallResult result) {
+std::optional<std::int64_t> deleted_count(const http::Response& response) {
+  boost::system::error_code ec;
+  const boost::json::value body = boost::json::parse(response.body, ec);
+  const boost::json::value* count =
+      !ec && is_success(response) ? body.find_pointer("/results/0/deleted", ec) : nullptr;
+  return count != nullptr && count->is_int64() ? std::optional(count->get_int64()) : std::nullopt;
+}
+
+int report_write(Context& context, cli::CallResult result, const boost::json::object& fields) {
   const std::optional<http::Response> response = response_or_report(context, std::move(result));
   if (!response) {
     return exit_unavailable;
@@ -67,6 +75,7 @@ int report_write(Context& context, cli::CallResult result) {
         line[field] = *number;
       }
     }
+    line.insert(fields.begin(), fields.end());
     context.streams.out << boost::json::serialize(line) << "\n";
   } else if (context.options.output == OutputFormat::text) {
     context.streams.out << "OK\n";

@@ -59,10 +59,14 @@ std::optional<http::Response> response_or_report(Context& context, cli::CallResu
 // Prints the error message in `response` to standard error and returns exit_failure.
 int report_error(Context& context, const http::Response& response);
 
+// Returns how many keys the first operation of a transaction has deleted, or nullopt if `response`
+// is not the success of such a transaction.
+std::optional<std::int64_t> deleted_count(const http::Response& response);
+
 // Prints the result of a write and returns the exit code. On success the output is "OK" for -o
 // text, an object with the log index and revision for -o json, and nothing for -o raw. Errors go to
-// standard error.
-int report_write(Context& context, cli::CallResult result);
+// standard error. The object also gets the `fields`.
+int report_write(Context& context, cli::CallResult result, const boost::json::object& fields = {});
 
 // Prints the result of a request that returns JSON, and returns the exit code. On success the
 // output is `format_text(body)` for -o text, and otherwise the JSON body. Errors go to standard

@@ -141,8 +141,8 @@ ParseResult parse_history(const RouteRequest& input) {
     return http::bad_request(
         "give either key=KEY or prefix=TEXT; an empty prefix= selects all keys");
   }
-  const kv::RangeMode mode = find_parameter(input, "deletes") == nullptr ? kv::RangeMode::changes
-                                                                         : kv::RangeMode::deletions;
+  const kv::RangeMode mode =
+      is_enabled(input.query, "deletes") ? kv::RangeMode::deletions : kv::RangeMode::changes;
   kv::RangeRequest request{
       .range = key != nullptr ? kv::single_key_range(*key) : kv::prefix_range(*prefix),
       .mode = mode};

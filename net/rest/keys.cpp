@@ -103,7 +103,7 @@ std::optional<http::Response> parse_read_options(const RouteRequest& input,
     }
     request.at_time = WallInstant(Duration(*time_ns / 1000));
   }
-  input.format.keys_only = find_parameter(input, "keys") != nullptr;
+  input.format.keys_only = is_enabled(input.query, "keys");
   request.keys_only = input.format.keys_only;
   return std::nullopt;
 }
@@ -129,7 +129,7 @@ ParseResult parse_put_raw(const RouteRequest& input) {
   }
   auto& [writes, lease] = std::get<LeaseOption>(lease_option);
   kv::PutOp op{input.path_param, input.http_request.body, lease};
-  input.format.prev_kv = find_parameter(input, "prev") != nullptr;
+  input.format.prev_kv = is_enabled(input.query, "prev");
   if (has_precondition(input) || lease != LeaseId{} || input.format.prev_kv) {
     if (input.format.prev_kv) {
       writes.emplace_back(kv::RangeOp{kv::single_key_range(input.path_param), 0});
@@ -146,7 +146,7 @@ ParseResult parse_get(const RouteRequest& input) {
   if (auto error = validate_key(input.path_param)) {
     return *std::move(error);
   }
-  input.format.json = find_parameter(input, "json") != nullptr;
+  input.format.json = is_enabled(input.query, "json");
   if (!input.format.json && find_parameter(input, "revision") == nullptr &&
       find_parameter(input, "at") == nullptr) {
     return with_consistency(input, kv::GetRequest{.key = input.path_param});
@@ -184,7 +184,7 @@ ParseResult parse_range(const RouteRequest& input) {
     return *std::move(error);
   }
   input.format.ndjson = accepts_ndjson(input.http_request);
-  input.format.count_only = find_parameter(input, "count") != nullptr;
+  input.format.count_only = is_enabled(input.query, "count");
   request.mode = input.format.count_only ? kv::RangeMode::count : kv::RangeMode::keys;
   return with_consistency(input, std::move(request));
 }

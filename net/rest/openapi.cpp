@@ -268,6 +268,11 @@ json::value error_response_json() {
 
 }  // namespace
 
+bool is_boolean_parameter(std::string_view name) {
+  const auto* found = std::ranges::find(query_parameters, name, &ParameterDoc::name);
+  return found != query_parameters.end() && found->type == "boolean";
+}
+
 std::string openapi_document(std::string_view version) {
   json::object paths;
   for (const RouteInfo& route : list_routes()) {

@@ -12,4 +12,7 @@ namespace graftd::rest {
 // test/net/rest/openapi_test.cpp checks that both list the same routes.
 std::string openapi_document(std::string_view version);
 
+// Returns true if the document declares the query parameter `name` as a boolean.
+bool is_boolean_parameter(std::string_view name);
+
 }  // namespace graftd::rest

@@ -5,6 +5,7 @@
 #include "core/replica/base/effects.hpp"
 #include "net/encoding/json_text.hpp"
 #include "net/rest/responses.hpp"
+#include "net/rest/route_request.hpp"
 
 #include <fmt/core.h>
 
@@ -56,8 +57,7 @@ ProbeState select_checks(const Call& call) {
   };
   const std::string& path = call.route.key;
   ProbeState probe{.route = call.route, .is_health = path == "/health"};
-  probe.is_verbose = std::ranges::any_of(
-      call.query, [](const auto& parameter) { return parameter.first == "verbose"; });
+  probe.is_verbose = is_enabled(call.query, "verbose");
   if (probe.is_health) {
     probe.is_selected[has_parameter("serializable", "true") ? serializable_read
                                                             : linearizable_read] = true;

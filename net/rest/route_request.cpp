@@ -1,10 +1,27 @@
 #include "net/rest/route_request.hpp"
 
+#include "core/text/ascii.hpp"
 #include "core/time/duration.hpp"
 
 #include <charconv>
 
 namespace graftd::rest {
+
+std::optional<bool> parse_boolean_param(std::string_view text) {
+  const std::string word = to_lower(std::string(text));
+  if (word.empty() || word == "true" || word == "1") {
+    return true;
+  }
+  if (word == "false" || word == "0") {
+    return false;
+  }
+  return std::nullopt;
+}
+
+bool is_enabled(const http::Headers& query, std::string_view name) {
+  const auto found = std::ranges::find(query, name, &http::Headers::value_type::first);
+  return found != query.end() && parse_boolean_param(found->second).value_or(true);
+}
 
 bool parse_number(std::string_view text, std::uint64_t& number, std::uint64_t min) {
   const char* const end = text.data() + text.size();

@@ -39,6 +39,13 @@ inline const std::string* find_parameter(const RouteRequest& input, std::string_
   return found == input.query.end() ? nullptr : &found->second;
 }
 
+// Parses the value of a boolean parameter. An empty value, as in "?keys", means true. Returns
+// nullopt unless `text` is that, 1, 0, or "true" or "false" in any case.
+std::optional<bool> parse_boolean_param(std::string_view text);
+
+// Returns true if `query` has the boolean parameter `name`, and its value is not false.
+bool is_enabled(const http::Headers& query, std::string_view name);
+
 // Parses all of `text` as an unsigned decimal number into `number`. Returns false if `text` is not
 // such a number or the number is less than `min`, so 0 is rejected by default. `number` may be
 // overwritten even on failure.

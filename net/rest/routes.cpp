@@ -9,6 +9,7 @@
 #include "net/rest/keys.hpp"
 #include "net/rest/leases.hpp"
 #include "net/rest/not_found_hints.hpp"
+#include "net/rest/openapi.hpp"
 #include "net/rest/responses.hpp"
 #include "net/rest/transaction.hpp"
 #include "net/rest/users.hpp"
@@ -398,6 +399,9 @@ std::optional<http::Response> parse_common_options(Call& call,
           fmt::format("unknown parameter \"{}\"; valid parameters: {}",
                       name,
                       parameters.empty() ? "timeout" : "timeout, " + join_with_commas(parameters)));
+    }
+    if (is_boolean_parameter(name) && !parse_boolean_param(value)) {
+      return http::bad_request(fmt::format("{} must be true or false", name));
     }
   }
   call.timeout = input.limits.timeout_default;

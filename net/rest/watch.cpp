@@ -68,7 +68,7 @@ ParseResult parse_watch(const RouteRequest& input) {
   } else {
     watch.range = kv::prefix_range(prefix == nullptr ? "" : *prefix);
   }
-  watch.prev_kv = find_parameter(input, "prev_kv") != nullptr;
+  watch.prev_kv = is_enabled(input.query, "prev_kv");
   if (const std::string* start = find_parameter(input, "start_revision");
       start != nullptr && !parse_number(*start, watch.start_revision.value)) {
     return http::bad_request("start_revision must be a revision number, 1 or more");

@@ -7,6 +7,7 @@
 
 #include <array>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -384,4 +385,32 @@ TEST_CASE("a malformed or repeated Idempotency-Key is rejected") {
   CHECK(parse_status(with_idempotency_key(with_idempotency_key(post, "a:1"), "a:1")) == 400);
   CHECK(expect_rejection(with_idempotency_key(post, "shop")).body.find("/v1/sessions") !=
         std::string::npos);
+}
+
+TEST_CASE("a boolean parameter honors false, and rejects other text") {
+  // Each row has a target that ends with the parameter, and a test for its effect.
+  using Effect = bool (*)(const Call&);
+  const std::vector<std::tuple<const char*, std::string, Effect>> rows = {
+      {"GET", "/v1/kv?keys", [](const Call& call) { return call.route.format.keys_only; }},
+      {"GET", "/v1/kv?count", [](const Call& call) { return call.route.format.count_only; }},
+      {"GET", "/v1/kv/a?json", [](const Call& call) { return call.route.format.json; }},
+      {"PUT", "/v1/kv/a?prev", [](const Call& call) { return call.route.format.prev_kv; }},
+      {"GET",
+       "/v1/history?key=a&deletes",
+       [](const Call& call) {
+         return std::get<kv::RangeRequest>(*call.request).mode != kv::RangeMode::changes;
+       }},
+      {"GET", "/v1/watch?prev_kv", [](const Call& call) {
+         return std::get<kv::WatchRequest>(*call.request).prev_kv;
+       }}};
+  for (const auto& [method, target, has_effect] : rows) {
+    INFO(std::string(target));
+    for (const char* value : {"", "=", "=true", "=True", "=1"}) {
+      CHECK(has_effect(parse_call(make_request(method, target + value))));
+    }
+    for (const char* value : {"=false", "=False", "=0"}) {
+      CHECK(!has_effect(parse_call(make_request(method, target + value))));
+    }
+    CHECK(parse_status(make_request(method, target + "=maybe")) == 400);
+  }
 }

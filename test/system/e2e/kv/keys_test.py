@@ -65,6 +65,9 @@ class Keys(unittest.TestCase):
                        lambda node=node: read_old_revision(node) == expected)
         self.assertEqual(client("ls").stdout, b"app/a\n")
         self.assertEqual(client("del", "-prefix", "app/").stdout, b"1 deleted\n")
+        client("put", b"odd\xff", "x").check_returncode()
+        for count in (1, 0):
+            self.assertEqual(json.loads(client("-o", "json", "del", b"odd\xff").stdout)["deleted"], count)
         self.assertEqual(client("ls").stdout, b"")
         self.assertEqual(read_old_revision(self.nodes[0]), expected)
 
