@@ -130,7 +130,9 @@ constexpr auto state_rows = std::to_array<Row>({
      "disk_full",
      Health::passes,
      std::nullopt,
-     "the disk is full on this member, or on a voter that it needs for a quorum"},
+     "this member, or a voter that it needs for a quorum, cannot write: it has no disk space, or "
+     "its "
+     "files were deleted"},
     {disk_stalled, "disk_stalled", Health::passes, std::nullopt, "the disk has stalled"},
     {duplicate_peer,
      "duplicate_peer",

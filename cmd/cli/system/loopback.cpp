@@ -9,8 +9,8 @@ namespace graftd::cli {
 
 std::string loopback_only_hint() {
   return "without certificates graftd listens on loopback only, because any client could read and "
-         "write all keys; add -certs DIR (see `graftd cert new`), or -insecure on a trusted "
-         "network";
+         "write all keys; add -certs DIR (see `graftd cert new`; a client's directory is not "
+         "enough), or -insecure on a trusted network";
 }
 
 void require_loopback(std::string_view flag, const HostPort& address) {

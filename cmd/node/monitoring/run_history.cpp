@@ -84,7 +84,8 @@ void record_start(const std::string& path) {
       last.exit += "ended abruptly, and its machine was rebooted or replaced";
     } else if (last.oom_kills < current.oom_kills) {
       last.exit +=
-          "was killed, and the kernel's OOM killer was active on its machine during that run";
+          "was killed, perhaps for lack of memory: during that run, the kernel's OOM killer ended "
+          "some process on the whole machine, which may have been another one";
     } else {
       last.exit += "was killed without a shutdown, as by SIGKILL";
     }

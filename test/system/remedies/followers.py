@@ -74,6 +74,14 @@ def replace_named_member(cluster, advice):
     yield from replace_member(cluster, advice.about(cluster.named(advice.says(r"if (\w+) only reuses"))))
 
 
+def replace_the_other_damaged_voter(cluster, advice):
+    advice.says("If another voter does not start .* replace that one")
+    other, = (member for member in cluster.others(advice.member) if "repairs itself once" in member.last_log())
+    cluster.remove(other.halt())
+    cluster.move_aside(other.directory)
+    cluster.add(other)
+
+
 def replace_and_keep_directory(cluster, advice):
     advice.says(KEEP)
     yield from replace_member(cluster, advice)
@@ -658,6 +666,11 @@ def delete_etcd_files(cluster, advice):
 def move_file_out(cluster, advice):
     paths = advice.says(r"for graftd's, move (\S+) out|(\S+) was put in .* move it out|(\S+); move the second out")
     cluster.move_aside(next(filter(None, paths)))
+    advice.member.boot()
+
+
+def move_fence_out(cluster, advice):
+    cluster.move_aside(advice.says(r"(/\S+), the fence .* move it out of the directory, and try again"))
     advice.member.boot()
 
 

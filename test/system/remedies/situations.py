@@ -295,6 +295,15 @@ def no_member_has_a_state(cluster):
     return Advice(members[0])
 
 
+def two_repairs_wait(cluster):
+    without_state, without_log, _ = cluster.form()
+    cluster.stop()
+    without_state.file("state.db").unlink()
+    overwrite(without_log.file("raft.db"))
+    cluster.boot()
+    return Advice(without_state)
+
+
 def forced_during_a_repair(cluster):
     """The member has set its log aside, and the others are lost before it has received theirs."""
     member = save_and_compact_log(cluster.form()[2])
@@ -828,6 +837,14 @@ def data_of_both(cluster):
     member = stopped_etcd(cluster)
     member.boot().header()
     os.replace(member.halt().file("snap/db.etcd"), member.database)
+    member.boot().wait_exit()
+    return Advice(member)
+
+
+def damaged_fence(cluster):
+    member = cluster.form()[2].halt()
+    member.file("snap").mkdir(exist_ok=True)
+    member.file("snap/db").write_bytes(bytes(16 << 10))
     member.boot().wait_exit()
     return Advice(member)
 

@@ -58,9 +58,9 @@ void check_incident(Evaluation& evaluation, const MemberReport& report) {
   } else {
     finding.advice =
         "The repair is automatic. If it does not finish, check that all voters run and that the "
-        "disk has room. If no member has intact data, stop all of them, and restore the file "
-        "that "
-        "`graftd export -salvage` writes.";
+        "disk has room. If another voter does not start because it is damaged too, the two wait "
+        "for each other, so replace that one. If no member has intact data, stop all of them, and "
+        "restore the file that `graftd export -salvage` writes.";
   }
   evaluation.add(std::move(finding), 0, *report.incident_age_us);
 }

@@ -111,8 +111,11 @@ void Monitor::add(MemberReport report, std::int64_t now_us) {
   merge_matches(tracked_, apply_rules(reports_, now_us_));
 }
 
-std::optional<Verdict> Monitor::verdict(std::int64_t now_us, const Standings& witnessed) const {
-  return reports_.empty() ? std::nullopt : std::optional(judge(reports_, now_us, witnessed));
+std::optional<Verdict> Monitor::verdict(std::int64_t now_us,
+                                        const Standings& witnessed,
+                                        const NameSet& healed) const {
+  return reports_.empty() ? std::nullopt
+                          : std::optional(judge(reports_, now_us, witnessed, healed));
 }
 
 void Monitor::record_sample(const MemberReport& report) {

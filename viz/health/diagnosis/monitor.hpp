@@ -32,7 +32,9 @@ class Monitor {
   void add(MemberReport report, std::int64_t now_us);
 
   // Returns the verdict at `now_us`, or nullopt before the first report. See judge().
-  std::optional<Verdict> verdict(std::int64_t now_us, const Standings& witnessed = {}) const;
+  std::optional<Verdict> verdict(std::int64_t now_us,
+                                 const Standings& witnessed = {},
+                                 const NameSet& healed = {}) const;
   // Returns the past and present findings of a running cluster at `now_us`, worst first.
   std::vector<Finding> live_findings(std::int64_t now_us) const;
   // Returns the findings of a recording, worst first. None of them is ongoing.

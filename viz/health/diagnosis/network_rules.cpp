@@ -263,11 +263,31 @@ BrokenLinks check_losses(Evaluation& evaluation) {
   return lossy;
 }
 
+void add_failed_lookup(Evaluation& evaluation,
+                       const BrokenLinks& links,
+                       const std::string& error,
+                       std::int64_t duration_us) {
+  evaluation.add(
+      {.cause = CauseCode::peer_unreachable,
+       .severity = Severity::critical,
+       .members = partitioned_members(links),
+       .explanation = fmt::format("No messages arrive {}, because a DNS lookup fails: {}.",
+                                  describe_directions(links),
+                                  error),
+       .consequence = partition_consequence,
+       .advice = "Check the name servers, and try `getent hosts NAME` on the members' machines.",
+       .sample = error},
+      std::ssize(links),
+      duration_us);
+}
+
 // Checks the links between members that are known to run.
 void check_links(Evaluation& evaluation, const BrokenLinks& lossy) {
   BrokenLinks blocked;
   BrokenLinks rejected;
   std::string rejection;
+  BrokenLinks unresolved;
+  std::string lookup_error;
   bool is_about_certificate = false;
   std::string sample;
   std::int64_t longest_us = 0;
@@ -293,6 +313,9 @@ void check_links(Evaluation& evaluation, const BrokenLinks& lossy) {
         rejection = forward->rejected ? forward->error : backward->error;
         is_about_certificate = forward->error_code == DialError::certificate ||
                                backward->error_code == DialError::certificate;
+      } else if (forward->error_code == DialError::dns || backward->error_code == DialError::dns) {
+        unresolved.emplace(from, to);
+        lookup_error = forward->error_code == DialError::dns ? forward->error : backward->error;
       } else {
         blocked.emplace(from, to);
         // The two directions of a full partition do not reach the threshold at the same time.
@@ -307,6 +330,9 @@ void check_links(Evaluation& evaluation, const BrokenLinks& lossy) {
   }
   if (!rejected.empty()) {
     add_rejection(evaluation, rejected, rejection, is_about_certificate, longest_us);
+  }
+  if (!unresolved.empty()) {
+    add_failed_lookup(evaluation, unresolved, lookup_error, longest_us);
   }
   if (!blocked.empty()) {
     evaluation.add(

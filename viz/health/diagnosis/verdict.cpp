@@ -90,8 +90,9 @@ class Testimony {
  public:
   Testimony(const std::vector<MemberReport>& reports,
             std::int64_t now_us,
-            const Standings& witnessed)
-      : witnessed_(witnessed) {
+            const Standings& witnessed,
+            const NameSet& healed)
+      : witnessed_(witnessed), healed_(healed) {
     for (const MemberReport& report : reports) {
       const bool is_running =
           !witnessed.contains(report.id) || witnessed.at(report.id) == Standing::cut_off;
@@ -230,6 +231,10 @@ class Testimony {
                                            std::tie(witness_->term, witness_->observed_us));
   }
 
+  Standing assess_silence(const std::string& id) const {
+    return healed_.contains(id) ? Standing::recovering : Standing::unreachable;
+  }
+
   Standing assess_member(const std::string& id, bool witness_leads) const {
     const health::PeerMetrics* link = witness_->find_peer(id);
     const bool is_out_of_contact = link != nullptr && is_lost(*link, *witness_);
@@ -240,7 +245,10 @@ class Testimony {
           (witness_leads || 2 * current_.size() > witness_->peers.size() + 1)) {
         return Standing::down;
       }
-      return is_out_of_contact || down_.contains(id) ? Standing::unreachable : Standing::unreported;
+      if (down_.contains(id)) {
+        return Standing::unreachable;
+      }
+      return is_out_of_contact ? assess_silence(id) : Standing::unreported;
     }
     const Standing own = standing_of(report->service);
     if (own <= Standing::outside) {
@@ -266,7 +274,7 @@ class Testimony {
     const bool is_stale_leader =
         report->leader == id && link != nullptr && link->silent_us >= witness_->election_timeout_us;
     if (witness_leads && (is_out_of_contact || is_stale_leader)) {
-      return Standing::unreachable;
+      return assess_silence(id);
     }
     if (report->leader.empty()) {
       return Standing::leaderless;
@@ -275,6 +283,7 @@ class Testimony {
   }
 
   const Standings& witnessed_;
+  const NameSet& healed_;
   std::map<std::string, const MemberReport*> current_;  // By ID, without the members that are down.
   NameSet down_;
   // The best-informed report: that of the leader of the highest term, or else of a follower of it.
@@ -527,13 +536,14 @@ void explain_silence(Verdict& verdict,
 
 Verdict judge(const std::vector<MemberReport>& reports,
               std::int64_t now_us,
-              const Standings& witnessed) {
+              const Standings& witnessed,
+              const NameSet& healed) {
   Verdict verdict;
   for (RuleMatch& match : apply_rules(reports, now_us)) {
     verdict.findings.push_back(std::move(match.finding));
   }
   sort_worst_first(verdict.findings);
-  const Testimony testimony(reports, now_us, witnessed);
+  const Testimony testimony(reports, now_us, witnessed, healed);
   const Standings reported = public_standings(reports, now_us);
   if (testimony.empty() && !reported.empty()) {
     verdict.members = witnessed;

@@ -82,10 +82,12 @@ struct Verdict {
 
 // Returns the verdict at the observer's time `now_us`; see apply_rules() for `reports`. `witnessed`
 // has the members whose exit or injected fault the observer has seen, which the reports show only
-// later, and only as a symptom.
+// later, and only as a symptom. `healed` has those whose injected fault has just ended, which the
+// reports also show only later.
 Verdict judge(const std::vector<MemberReport>& reports,
               std::int64_t now_us,
-              const Standings& witnessed = {});
+              const Standings& witnessed = {},
+              const NameSet& healed = {});
 
 // Returns the verdict on a cluster whose events carry no reports, such as a simulated one. `leader`
 // is the leader of the highest term, or empty if it has stepped down.

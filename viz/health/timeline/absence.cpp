@@ -22,6 +22,12 @@ bool is_refined(const Absence& absence, Standing standing, const Mark& mark) {
          mark.at_us - absence.begin.at_us < redial_us;
 }
 
+// Only a leader reports a member as unreachable, so the loss of the leader is no sign of a return.
+bool continues(const Absence& absence, Standing standing) {
+  return standing == absence.standing || standing == Standing::unreported ||
+         (absence.standing == Standing::unreachable && standing == Standing::leaderless);
+}
+
 std::vector<Absence> read_absences(const Moments& moments) {
   std::vector<Absence> absences;
   std::map<std::string, std::size_t> open;  // Indexes into `absences`, by member.
@@ -32,7 +38,7 @@ std::vector<Absence> read_absences(const Moments& moments) {
       if (is_refined(absence, standing, moment->mark)) {
         absence.standing = standing;
       }
-      if (standing == absence.standing || standing == Standing::unreported) {
+      if (continues(absence, standing)) {
         ++entry;
       } else {
         absence.end = moment->mark;

@@ -214,7 +214,9 @@ void describe_present(Health& health,
     health.title.push_back({plain(sentence)});
   }
   const Leadership* leadership = history.leadership_at(never_us);
-  if (leadership != nullptr && leadership->leader == verdict.leader) {
+  // These words have no subject, and the headline names the leader only while it takes writes.
+  if (leadership != nullptr && leadership->leader == verdict.leader &&
+      verdict.writes != diagnosis::Writes::unavailable) {
     health.details = render_tenure(*leadership, health.at_us);
   }
   if (!verdict.details.empty()) {

@@ -64,8 +64,9 @@ std::optional<Cause> leader_impairment(const Failure& failure, const Records& re
   const Mark& mark = (blames_disk ? failover.before->end : failover.before->transfer)->mark;
   if (reason == RoleChanged::Reason::disk_full ||
       find_impairment(records, leader, Impaired::Kind::disk_full, mark.at_us) != nullptr) {
-    return make_cause(
-        CauseCode::disk_full, "The disk of {} had too little space.", link(leader, mark));
+    return make_cause(CauseCode::disk_full,
+                      "{} had too little disk space, or could not write its files.",
+                      link(leader, mark));
   }
   if (blames_disk) {
     return make_cause(

@@ -2,6 +2,8 @@
 
 #include "viz/server/eventlog/member_clocks.hpp"
 
+#include <boost/range/adaptor/reversed.hpp>
+
 #include <algorithm>
 #include <memory>
 #include <tuple>
@@ -154,13 +156,37 @@ void HealthTracker::record(timeline::Mark mark, std::int64_t observed_us, bool i
   }
 }
 
+// Returns the members at either end of a fault that has ended too recently for the reports to show
+// it: the members need a probe to notice each other, and then a report, each sent once per second.
+diagnosis::NameSet HealthTracker::healed_members(std::int64_t now_us) const {
+  constexpr std::int64_t report_delay_us = 2'500'000;
+  const std::int64_t since_us =
+      latest_.timeline_us + (now_us - latest_.observed_us) - report_delay_us;
+  const std::vector<timeline::ActiveFault> active = faults_.active();
+  diagnosis::NameSet members;
+  for (const auto& moment : moments_ | boost::adaptors::reversed) {
+    for (const timeline::ActiveFault& fault : moment->faults) {
+      members.insert({fault.node, fault.peer});
+    }
+    if (moment->mark.at_us <= since_us) {
+      break;
+    }
+  }
+  for (const timeline::ActiveFault& fault : active) {
+    members.erase(fault.node);
+    members.erase(fault.peer);
+  }
+  return members;
+}
+
 diagnosis::Verdict HealthTracker::verdict(std::optional<std::int64_t> now_us) const {
   diagnosis::Standings witnessed = faults_.standings(voters_);
   for (const auto& [member, exit] : exits_) {
     witnessed[member] = exit.standing;
   }
+  const std::int64_t at_us = now_us.value_or(latest_.observed_us);
   const std::optional<diagnosis::Verdict> reported =
-      monitor_.verdict(now_us.value_or(latest_.observed_us), witnessed);
+      monitor_.verdict(at_us, witnessed, healed_members(at_us));
   return reported ? *reported : diagnosis::judge_without_reports(witnessed, voters_, leader_);
 }
 

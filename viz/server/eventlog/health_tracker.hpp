@@ -68,6 +68,7 @@ class HealthTracker {
   void apply(const HealthEvent& input, const ClusterView& view);
   void apply_member_event(const ingest::StoredEvent& event);
   void add_report(health::MemberReport report, const HealthEvent& input);
+  diagnosis::NameSet healed_members(std::int64_t now_us) const;
   void record(timeline::Mark mark, std::int64_t observed_us, bool is_fault);
 
   diagnosis::Monitor monitor_;

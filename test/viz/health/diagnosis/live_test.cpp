@@ -189,6 +189,16 @@ TEST_CASE_FIXTURE(ThreeReports, "a certificate problem is not blamed on the netw
   CHECK(causes() == "peer-certificate c");
 }
 
+TEST_CASE_FIXTURE(ThreeReports, "a failed DNS lookup is not blamed on a firewall") {
+  silence_c(5);
+  for (health::PeerMetrics& peer : c.peers) {
+    peer.error = "DNS lookup timeout";
+    peer.error_code = DialError::dns;
+  }
+  CHECK(causes() == "peer-unreachable c");
+  CHECK(worst().explanation.ends_with("because a DNS lookup fails: DNS lookup timeout."));
+}
+
 TEST_CASE_FIXTURE(ThreeReports, "a member that shut down cleanly has a minute to return") {
   a.peers[1].shut_down = true;
   silence_c(59);

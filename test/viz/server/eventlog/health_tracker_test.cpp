@@ -62,6 +62,43 @@ TEST_CASE("a member is cut off only if it reaches no voter that has a majority")
   CHECK(cluster.heal("f1").headline().starts_with("No failure is known."));
 }
 
+TEST_CASE("a healed member is not called unreachable until the reports can show the healing") {
+  ScriptedCluster cluster = ScriptedCluster::three_nodes();
+  cluster.start_reports();
+  SUBCASE("an isolation") { cluster.inject("f", "partition", "node2"); }
+  SUBCASE("one link") { cluster.inject("f", "partition", "node0", "node2"); }
+  SUBCASE("a pause") { cluster.inject("f", "pause", "node2"); }
+  cluster.report_peer({.id = "node2", .silent_us = 9 * second_us, .lost = true});
+  const viz::timeline::Moments moments = cluster.at(20'100).heal("f").at(25'000).timeline().moments;
+  const auto standing_at = [&](std::int64_t ms) {
+    return moments.at(viz::timeline::moment_index_at(moments, cluster.us(ms)))->members.at("node2");
+  };
+  CHECK(viz::diagnosis::is_absent(standing_at(20'000)));
+  CHECK(standing_at(20'200) == viz::timeline::Standing::recovering);
+  CHECK(standing_at(22'200) == viz::timeline::Standing::recovering);
+  CHECK(standing_at(24'000) == viz::timeline::Standing::unreachable);
+}
+
+TEST_CASE("a member remains unreachable while there is no leader to reach it") {
+  ScriptedCluster cluster = ScriptedCluster::three_nodes();
+  cluster.start_reports().at(11'500).inject("f", "partition", "node0", "node2");
+  cluster.report_peer({.id = "node2", .silent_us = 9 * second_us, .lost = true});
+  cluster.at(17'500).become("node0", "follower", 2, "quorum-lost");
+  for (auto& [node, report] : cluster.reports) {
+    report.role = "follower";
+    report.leader.clear();
+  }
+  cluster.at(31'500).report_peer({.id = "node2", .rtt_us = 100});
+  cluster.elect("node1", 3, {"node0", "node2"}).heal("f").at(35'000);
+  const std::vector<viz::timeline::Incident> incidents = cluster.timeline().incidents;
+  const auto is_about_node2 = [](const viz::timeline::Incident& incident) {
+    return std::ranges::count(incident.members, "node2") > 0;
+  };
+  const auto incident = std::ranges::find_if(incidents, is_about_node2);
+  REQUIRE(incident != incidents.end());
+  CHECK(to_text(incident->title).starts_with("node2 was unreachable for 19."));
+}
+
 TEST_CASE("a fault belongs to its reporter, and ends with the process that has it") {
   ScriptedCluster cluster;
   cluster.emit("node1", "node.start", R"("http":"10.0.0.2:11000","raft":"10.0.0.2:12000")");
