@@ -66,7 +66,8 @@ export class Store {
     this.history = new HistoryLoader(this);
     this.notice = "";
     /**
-     * Incremented when rows move: after loading history, changing the filter or a vizor restart.
+     * Incremented when rows move: after loading history, changing the filter, a vizor restart or
+     * a return to the latest event.
      */
     this.generation = 0;
     /**
@@ -234,6 +235,7 @@ export class Store {
     this.paused = null;
     this.selected = -1;
     this.open = false;
+    this.generation += 1;
     this.changed();
   }
 

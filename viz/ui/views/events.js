@@ -58,6 +58,7 @@ export class EventsView extends HTMLElement {
     this.summary = el("span", { class: "muted", id: "events-summary" });
     this.pauseNote = el("span", { class: "pause-note", id: "pause-note" });
     this.headKey = "";
+    /** The store's generation at the last draw, or -1 if the table has moved since then. */
     this.generation = 0;
     this.anchor = { n: -1, offset: 0 };
     /** Set by start(), which must be called first. */
@@ -98,8 +99,12 @@ export class EventsView extends HTMLElement {
       this.resized = true;
       return store.changed();
     }
-    // The rows have moved since the last draw, so the scroll position refers to other events.
-    if (this.generation !== store.generation) return this.draw(store);
+    if (this.generation !== store.generation) {
+      // The rows or the viewport have moved since the last draw, so the scroll position is
+      // outdated. The draw replaces it.
+      this.viewport.lastTop = top;
+      return this.draw(store);
+    }
     this.viewport.scrolledTo(top);
     if (this.viewport.y < this.viewport.yMax - this.viewport.rowPx / 2) store.pause(Date.now());
     this.#saveAnchor();
@@ -129,7 +134,7 @@ export class EventsView extends HTMLElement {
       this.store.select(n, !(this.store.selected === n && this.store.open), Date.now());
       this.#measure(this.store);
       this.viewport.reveal(this.store.rows.countBelow(n));
-      this.#saveAnchor();
+      this.#holdPosition();
       this.onSelected();
     }
   }
@@ -148,7 +153,9 @@ export class EventsView extends HTMLElement {
       this.viewport.moveTo(Math.round(this.viewport.yOf(row) - this.viewport.heightPx * 0.4));
     }
     this.viewport.reveal(row);
-    this.#saveAnchor();
+    // Playback moves the cursor in every frame, so holding the position would block scrolling.
+    if (this.store.playing) this.#saveAnchor();
+    else this.#holdPosition();
   }
 
   /** The distance in pixels from the top of the viewport to the event at the cursor. */
@@ -159,7 +166,7 @@ export class EventsView extends HTMLElement {
   set offset(px) {
     this.#measure(this.store);
     this.viewport.moveTo(this.viewport.y + this.offset - px);
-    this.#saveAnchor();
+    this.#holdPosition();
     this.store.changed();
   }
 
@@ -206,7 +213,7 @@ export class EventsView extends HTMLElement {
     store.select(n, store.open && !store.journal.folds.has(n), Date.now());
     this.#measure(store);
     this.viewport.reveal(row);
-    this.#saveAnchor();
+    this.#holdPosition();
     this.onSelected();
   }
 
@@ -308,6 +315,15 @@ export class EventsView extends HTMLElement {
       n: this.store.rows.at(row),
       offset: this.viewport.y - this.viewport.yOf(row),
     };
+  }
+
+  /**
+   * Keeps the position that a command has chosen until it is drawn. The browser delivers a scroll
+   * event with the next frame, so the event of an earlier scroll can arrive after the command.
+   */
+  #holdPosition() {
+    this.#saveAnchor();
+    this.generation = -1;
   }
 
   /** @param {Store} store */

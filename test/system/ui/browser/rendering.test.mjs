@@ -69,6 +69,41 @@ test("the visible rows stay in place when earlier events arrive during scrolling
   }, { writes: 160 });
 });
 
+/**
+ * Scrolls the table by `px` and presses `key` within one task. The browser delivers the scroll
+ * event with the next frame, and therefore after the key press.
+ */
+function scrollThenPress(page, px, key) {
+  return page.evaluate(([px, key]) => {
+    document.querySelector(".scroller").scrollTop += px;
+    document.body.dispatchEvent(new KeyboardEvent("keydown", { key, bubbles: true }));
+  }, [px, key]);
+}
+
+// Each case has the key that sets the start position, the distance to scroll, the key to test, and
+// the edge at which the table must end up. Most keys ask for the position that is already drawn.
+for (const [start, px, key, edge] of [
+  ["End", -900, "Home", "top"], ["Home", 900, "Home", "top"],
+  ["Home", 900, "End", "bottom"], ["End", -900, "End", "bottom"],
+  ["End", -900, "ArrowUp", "bottom"], ["End", -900, "ArrowLeft", "bottom"],
+  ["End", -900, "l", "bottom"],
+]) {
+  test(`${key} overrides a scroll from ${start} whose event is still pending`, async () => {
+    await withFakeCluster(async ({ page }) => {
+      const showsSelection = async () => (await rowsOf(page)).some((row) => row.selected);
+      await waitForText(page, "#events-summary", /hidden$/);
+      await page.keyboard.press(start);
+      await until("show the start position", showsSelection);
+      await scrollThenPress(page, px, key);
+      if (key === "l") await waitForText(page, "#pause-note", /^$/);
+      else await until("show the selected row", showsSelection);
+      const distances = await page.$eval(".scroller", ({ scrollTop, scrollHeight, clientHeight }) =>
+        ({ top: scrollTop, bottom: scrollHeight - clientHeight - scrollTop }));
+      assert.equal(distances[edge], 0, `the scroll bar is at the ${edge}`);
+    }, { writes: 20 });
+  });
+}
+
 test("rendering stays smooth with 100,000 events, live and while scrolling", async () => {
   await withFakeCluster(async ({ vizor, page }) => {
     await page.evaluate(() => {
