@@ -177,16 +177,15 @@ void declare_revert_flags(cli::Command& command, Flags& flags) {
   command.flag("leased",
                scope.with_leased,
                "also revert keys that have or had a lease, which can give a lock two holders");
-  command
-      .flag("destructive",
-            scope.is_destructive,
-            "also overwrite and delete live Kubernetes objects, which bypasses their finalizers "
-            "and can erase volumes");
-  command
-      .flag("force",
-            scope.is_forced,
-            "also write Kubernetes objects that were being deleted, or whose encryption key seems "
-            "to be retired");
+  command.flag("destructive",
+               scope.is_destructive,
+               "also overwrite and delete live Kubernetes objects, which bypasses their finalizers "
+               "and can erase volumes");
+  command.flag(
+      "force",
+      scope.is_forced,
+      "also write Kubernetes objects that were being deleted, or whose encryption key seems "
+      "to be retired");
   command.flag("yes", flags.options.is_confirmed, "make the changes without asking");
 }
 

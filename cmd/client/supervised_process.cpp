@@ -69,9 +69,7 @@ Instant boottime_now() {
 }
 
 // On a terminal the program stays in our process group, so that it receives Ctrl-C and Ctrl-Z.
-SupervisedProcess::SupervisedProcess(cli::SpawnOptions program,
-                                     Duration ttl,
-                                     Instant lease_expiry)
+SupervisedProcess::SupervisedProcess(cli::SpawnOptions program, Duration ttl, Instant lease_expiry)
     : ttl_(ttl), new_process_group_(::isatty(STDIN_FILENO) == 0) {
   static_assert(std::atomic<std::int64_t>::is_always_lock_free);
   void* page =

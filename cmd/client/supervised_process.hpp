@@ -22,9 +22,7 @@ class SupervisedProcess {
   // Starts the watchdog and `program`. `ttl` is the lease's full TTL, and `lease_expiry`
   // is when the lease expires unless it is renewed. If the program cannot be started, wait()
   // returns 127. Throws std::runtime_error if the watchdog cannot be started.
-  SupervisedProcess(cli::SpawnOptions program,
-                    Duration ttl,
-                    Instant lease_expiry);
+  SupervisedProcess(cli::SpawnOptions program, Duration ttl, Instant lease_expiry);
   // Blocks until the program and the watchdog have exited.
   ~SupervisedProcess();
   SupervisedProcess(const SupervisedProcess&) = delete;

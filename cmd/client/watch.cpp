@@ -172,7 +172,7 @@ class Watcher {
                                        {cli::program_variable::key, key},
                                        {cli::program_variable::value, value},
                                        {cli::program_variable::revision, std::to_string(revision)}},
-.passed_fds = passed_fds_},
+                          .passed_fds = passed_fds_},
                          value);
     if (exit_code != 0) {
       context_.streams.err << "graftd client: " << command_.front() << " exited with code "

@@ -27,9 +27,9 @@ std::string unknown_flag_message(const Command& command, const std::string& argu
 std::string similar_flag(const Command& command, const std::string& name);
 
 // Throws UsageError if a name in `variables`, the environment variables that are set, looks like a
-// typo. A typo is a name that no graftd command reads or sets, and that resembles the variable of an unset
-// flag. The flags considered are those of the top-level command that `command` belongs to. Call it
-// after parsing.
+// typo. A typo is a name that no graftd command reads or sets, and that resembles the variable of
+// an unset flag. The flags considered are those of the top-level command that `command` belongs to.
+// Call it after parsing.
 void reject_misspelled_variables(const Command& command, const std::vector<std::string>& variables);
 
 // Returns the element of `names` with the smallest edit distance to `word`, or an empty string if

@@ -31,9 +31,9 @@ struct SpawnOptions {
   EnvVars env_vars;               // Added to the environment of this process.
   // Selects by name which variables of this process the child inherits. By default, all.
   std::function<bool(std::string_view)> inherits = [](std::string_view) { return true; };
-  int stdin_fd = -1;  // The child's standard input; -1 to inherit ours.
-  int output_fd = -1;  // Its standard output and error; -1 to inherit ours.
-  std::vector<int> passed_fds{};  // The only descriptors above 2 that the child inherits.
+  int stdin_fd = -1;               // The child's standard input; -1 to inherit ours.
+  int output_fd = -1;              // Its standard output and error; -1 to inherit ours.
+  std::vector<int> passed_fds{};   // The only descriptors above 2 that the child inherits.
   bool new_process_group = false;  // Lets one signal reach the child and its descendants.
   // The signal that the child receives when the calling thread ends, however it ends; 0 for none.
   int parent_death_signal = 0;

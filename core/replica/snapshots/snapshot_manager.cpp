@@ -123,20 +123,23 @@ bool SnapshotManager::check_save_due(const Timestamps& now) {
   if (has_compacted && freed_bytes >= options_.snapshot_bytes_max) {
     return true;
   }
+  const std::uint64_t advance_bytes = options_.snapshot_bytes_max / 100 * advance_percent_;
   return (is_check_time && (entries >= options_.snapshot_threshold || has_compacted)) ||
-         (is_urgent && (is_check_time || has_compacted)) || unsaved_bytes_ >= unsaved_bytes_max_;
+         (is_urgent && (is_check_time || has_compacted)) ||
+         unsaved_bytes_ + advance_bytes >= options_.snapshot_bytes_max;
 }
 
 // All members apply the same entries, so with one threshold they would save at the same moment. It
 // is only ever lowered, because the budgets for memory rely on Options::snapshot_bytes_max.
-std::uint64_t SnapshotManager::draw_unsaved_bytes_max() {
-  return options_.snapshot_bytes_max - random_.below(options_.snapshot_bytes_max / 4 + 1);
+std::uint64_t SnapshotManager::draw_advance_percent() {
+  constexpr std::uint64_t advance_percent_max = 25;
+  return random_.below(advance_percent_max + 1);
 }
 
 void SnapshotManager::save(StepContext& ctx) {
   kv::SnapshotMetadata metadata = make_snapshot_metadata(raft_, state_);
   pacer_.on_save_started(ctx.now.mono, std::exchange(unsaved_bytes_, 0));
-  unsaved_bytes_max_ = draw_unsaved_bytes_max();
+  advance_percent_ = draw_advance_percent();
   saved_compacted_ = metadata.revisions.compacted;
   saved_store_bytes_ = state_.store().quota().status().used_bytes();
   recorder_.record(

@@ -84,7 +84,7 @@ class SnapshotManager {
   Instant next_check_after(const Timestamps& now) const;
   // Returns true if a snapshot should be saved now. Also schedules the next periodic check.
   bool check_save_due(const Timestamps& now);
-  std::uint64_t draw_unsaved_bytes_max();
+  std::uint64_t draw_advance_percent();
   void save(StepContext& ctx);
   void on_saved(StepContext& ctx, event::SnapshotEnd saved, const SnapshotWritten& written);
 
@@ -100,7 +100,8 @@ class SnapshotManager {
   Instant next_check_;
   Random random_{digest_of(self_.text, {options_.seed}).value};
   std::uint64_t unsaved_bytes_ = 0;
-  std::uint64_t unsaved_bytes_max_ = draw_unsaved_bytes_max();  // The next save begins here.
+  // By how much of Options::snapshot_bytes_max the next save comes early.
+  std::uint64_t advance_percent_ = draw_advance_percent();
   Revision saved_compacted_;         // The compacted revision of the latest snapshot.
   std::uint64_t saved_store_bytes_;  // The size of the store at that time.
   Index urgent_index_;

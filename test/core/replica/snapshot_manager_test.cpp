@@ -83,6 +83,25 @@ TEST_CASE_FIXTURE(SnapshotManagerFixture,
   CHECK(raft.snapshot_position().index == Index{2});
 }
 
+TEST_CASE_FIXTURE(SnapshotManagerFixture, "each save by size comes early by a new random amount") {
+  elect();
+  options.snapshot_bytes_max = 1000 * approximate_bytes(raft.log().at({2}));
+  std::set<int> counts;
+  for (int save = 0; save < 20; ++save) {
+    int count = 0;
+    for (; !out.snapshot_write && count <= 1000; ++count) {
+      snapshots.on_applied(raft.log().at({2}));
+      advance();
+    }
+    counts.insert(count);
+    out.snapshot_write.reset();
+    disk.on_written(ctx, {.has_failed = true});  // The same state is saved again.
+  }
+  CHECK(counts.size() > 5);
+  CHECK(*counts.begin() >= 750);
+  CHECK(*counts.rbegin() <= 1000);
+}
+
 TEST_CASE_FIXTURE(SnapshotManagerFixture,
                   "S9: a received snapshot is installed and acknowledged only when it is durable") {
   receive_snapshot(0);

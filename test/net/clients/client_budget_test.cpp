@@ -145,24 +145,23 @@ TEST_CASE_FIXTURE(SmallBudget, "the oldest request runs although waiting input f
 
 TEST_CASE_FIXTURE(SmallBudget, "short responses pass a waiting large one, and do not starve it") {
   constexpr std::size_t short_bytes = 128 << 10;
-  Client& slow = connect("alice");
-  Client& large = connect("alice");
-  Client& quick = connect("alice");
-  slow.hold(MemoryUse::standing, 43 * mib);
-  REQUIRE(slow.reserve(MemoryUse::response, 5 * mib));
-  REQUIRE(!large.reserve(MemoryUse::response, 8 * mib));
-  CHECK(!quick.reserve(MemoryUse::response, short_bytes + 1));
+  Client& client = connect("alice");
+  client.hold(MemoryUse::standing, 43 * mib);
+  Charge slow = client.account->charge(MemoryUse::response, 5 * mib);
+  Turn large;
+  REQUIRE(!client.account->try_reserve(MemoryUse::response, 8 * mib, large));
+  CHECK(!client.reserve(MemoryUse::response, short_bytes + 1));
   const auto fill_with_short_responses = [&] {
     std::size_t count = 0;
-    while (quick.reserve(MemoryUse::response, short_bytes)) {
+    while (client.reserve(MemoryUse::response, short_bytes)) {
       ++count;
     }
     return count;
   };
   CHECK(fill_with_short_responses() == 35);  // They end at 82% of 64 MiB.
-  slow.charges.pop_back();
+  slow.reset();
   CHECK(fill_with_short_responses() == 40);
-  CHECK(large.reserve(MemoryUse::response, 8 * mib));
+  CHECK(client.account->try_reserve(MemoryUse::response, 8 * mib, large));
 }
 
 TEST_CASE_FIXTURE(SmallBudget, "a request that has left or no longer asks delays nobody") {

@@ -64,8 +64,8 @@ TEST_CASE_FIXTURE(ProbedNode, "the probes of a healthy node have etcd's bodies")
         "200 [+]serializable_read ok\n[+]linearizable_read ok\nok\n");
   status.service = assess_service({.disk_space = DiskSpace::low});
   CHECK(get("/readyz?verbose")
-            .ends_with("\nwarning: the disk is full on this member, or on a voter that it needs "
-                       "for a quorum\nok\n"));
+            .ends_with("\nwarning: this member, or a voter that it needs for a quorum, cannot "
+                       "write: it has no disk space, or its files were deleted\nok\n"));
 }
 
 TEST_CASE_FIXTURE(ProbedNode, "a node that cannot write is ready, but not healthy") {

@@ -240,6 +240,8 @@ NOT_REMEDIES = {
         "cmd/node/preflight/preflight.cpp: replace the file", "net/grpc: the Origin header"],
     "The export needs the binary of an earlier commit. formats_test.py restores a file that this commit wrote.": [
         "store/data_directory.cpp: from before commit 75998533"],
+    "The advice is about Kubernetes. archive_kubernetes_test.py follows it.": [
+        "viz/keys/revert: Pause Kubernetes first"],
     "A test tool speaks of its own faults and keys.": [
         "cmd/chaos/", "cmd/client/bench.cpp", "net/rest/chaos.cpp"],
     "A scenario acts only on simulated servers.": ["viz/raft/lessons/", "viz/raft/scenarios/", "viz/raft/sim/"],

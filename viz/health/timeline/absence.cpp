@@ -23,9 +23,12 @@ bool is_refined(const Absence& absence, Standing standing, const Mark& mark) {
 }
 
 // Only a leader reports a member as unreachable, so the loss of the leader is no sign of a return.
-bool continues(const Absence& absence, Standing standing) {
-  return standing == absence.standing || standing == Standing::unreported ||
-         (absence.standing == Standing::unreachable && standing == Standing::leaderless);
+bool continues(const Absence& absence, Standing standing, const Moment& moment) {
+  if (absence.standing == Standing::unreachable && moment.leader.empty() &&
+      (standing == Standing::leaderless || standing == Standing::serving)) {
+    return true;
+  }
+  return standing == absence.standing || standing == Standing::unreported;
 }
 
 std::vector<Absence> read_absences(const Moments& moments) {
@@ -38,7 +41,7 @@ std::vector<Absence> read_absences(const Moments& moments) {
       if (is_refined(absence, standing, moment->mark)) {
         absence.standing = standing;
       }
-      if (continues(absence, standing)) {
+      if (continues(absence, standing, *moment)) {
         ++entry;
       } else {
         absence.end = moment->mark;

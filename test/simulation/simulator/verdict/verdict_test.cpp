@@ -98,14 +98,17 @@ class ObservedCluster {
   }
 
   void use(Node& node, ObservedMember& member) {
+    const Term term = node.replica().raft().term();
     cluster_.requests.submit(node,
                              kv::PutRequest{{{"key", "value"}}},
                              seconds(1),
-                             [this, &member, sent = now()](const auto& response) {
+                             [this, &node, &member, term, sent = now()](const auto& response) {
                                if (now() - sent <= seconds(1) && response &&
                                    std::holds_alternative<kv::AppliedResponse>(*response)) {
                                  writes_.insert(member.last_write = now());
-                                 if (now() - sent < milliseconds(50)) {
+                                 // The election after a crash can take less time than this.
+                                 if (now() - sent < milliseconds(50) && node.running() &&
+                                     node.replica().raft().term() == term) {
                                    prompt_writes_.insert(sent);
                                  }
                                }

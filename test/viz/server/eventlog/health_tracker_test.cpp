@@ -67,7 +67,7 @@ TEST_CASE("a healed member is not called unreachable until the reports can show 
   cluster.start_reports();
   SUBCASE("an isolation") { cluster.inject("f", "partition", "node2"); }
   SUBCASE("one link") { cluster.inject("f", "partition", "node0", "node2"); }
-  SUBCASE("a pause") { cluster.inject("f", "pause", "node2"); }
+  SUBCASE("a pause") { cluster.inject("f", "pause", "node2").reports.erase("node2"); }
   cluster.report_peer({.id = "node2", .silent_us = 9 * second_us, .lost = true});
   const viz::timeline::Moments moments = cluster.at(20'100).heal("f").at(25'000).timeline().moments;
   const auto standing_at = [&](std::int64_t ms) {
@@ -96,7 +96,8 @@ TEST_CASE("a member remains unreachable while there is no leader to reach it") {
   };
   const auto incident = std::ranges::find_if(incidents, is_about_node2);
   REQUIRE(incident != incidents.end());
-  CHECK(to_text(incident->title).starts_with("node2 was unreachable for 19."));
+  INFO(to_text(incident->title));
+  CHECK(to_text(incident->title).starts_with("node2 was unreachable for 20 s."));
 }
 
 TEST_CASE("a fault belongs to its reporter, and ends with the process that has it") {
