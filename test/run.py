@@ -167,6 +167,7 @@ def static_jobs(_build):
 def docs_jobs(_build):
     return [pytest_job("docs_commands", f"{PAGES}::test_commands", "--numprocesses=2", "-k", "not tutorial.md", "-raP",
                        exclusive=False),
+            pytest_job("docs_dual_stack", "test/system/docs/dual_stack_test.py", "--numprocesses=2", exclusive=False),
             pytest_job("docs_runner", "test/system/docs/check_test.py", exclusive=False)]
 
 

@@ -1,5 +1,6 @@
 """Runs kube-apiserver, and calls it."""
 
+import contextlib
 import http.client
 import json
 import os
@@ -89,6 +90,12 @@ class ApiServer:
         """Sends a request and returns (status, parsed JSON body)."""
         response = self.send(method, path, body, accept)
         return response.status, json.load(response)
+
+    def next_event(self, path, version):
+        """Watches the collection `path`, and returns its first event after the resource version `version`."""
+        response = self.send("GET", f"{path}?watch=true&resourceVersion={version}")
+        with contextlib.closing(self.thread_state.connection):  # The next request opens it again.
+            return json.loads(response.readline())
 
     def kubectl(self, *arguments):
         return subprocess.run(["kubectl", f"--server=https://127.0.0.1:{self.port}", f"--token={self.token}",

@@ -1,10 +1,13 @@
 """Archives a real etcd under a real kube-apiserver and kube-controller-manager.
 
-Deletes a namespace, compacts, finds the deletion through vizor, and reverts it while the controllers run. Then
-destroys the cluster, and restores the moment before the deletion from a copy in S3, into etcd and into graftd.
+Deletes a namespace, compacts, finds the deletion through vizor, and reverts it. Then destroys the cluster, and
+restores the moment before the deletion from a copy in S3, into etcd and into graftd.
 Also compares the field names in viz/keys/values/schema.cpp with those of real objects.
 
-Further tests revert a live and a terminating namespace, and run the guide's recipe for object storage.
+Further tests revert a large, a live and a terminating namespace, and run the guide's recipe for object storage.
+
+The tests that revert a deleted namespace pause the controllers, as docs/operations/undo.md requires. The others skip
+that pause on purpose, because the choice of the writes should limit the harm to an operator who skips it.
 
 Usage: test/system/compat/with-tools.sh test/system/compat/archive_kubernetes_test.py [--save DIR] [--archive-files N]
 It is skipped if one of its tools is missing. Uses the etcd in $ETCD or PATH, and the graftd binary in
@@ -12,6 +15,7 @@ $GRAFTD or build/release.
 """
 
 import base64
+import collections
 import contextlib
 import datetime
 import json
@@ -258,10 +262,11 @@ def find_last_revision_before_deletion(archive):
     return next(change["revision"] for change in versions if change.get("version") == 2) - 1
 
 
-def check_revert(store, server, archive, before):
-    # The controllers must be at work before the revert begins.
-    server.kubectl("-n", "shop-staging", "scale", "deployment/web", "--replicas=1")
-    wait_for_pods(server, "shop-staging", 1)
+def check_revert(store, server, archive, before, old_pods):
+    # The sibling changes after the moment to which the revert returns, and must keep that change.
+    with controllers(server):
+        server.kubectl("-n", "shop-staging", "scale", "deployment/web", "--replicas=1")
+        wait_for_pods(server, "shop-staging", 1)
     sibling = inventory(server, "shop-staging")
     revision = find_last_revision_before_deletion(archive)
     assert "compacted" in store.member.etcdctl("get", "none", f"--rev={revision}").stderr
@@ -271,7 +276,13 @@ def check_revert(store, server, archive, before):
     assert re.search(r"^skip .*/registry/secrets/shop/legacy.*encryption key", output, re.M), output
     expected = {name: state for name, state in before.items() if name != ("Secret", "legacy")}
     wait_until("the return of the objects", lambda: inventory(server, "shop") == expected, 30, 0.5)
-    time.sleep(15)  # The garbage collector and the namespace controller would act within this time.
+    # This order protects an operator who skips the pause.
+    written = [store.member.json("get", "--prefix", f"/registry/{name}")["kvs"][0]["mod_revision"]
+               for name in ("namespaces/shop", "deployments/shop/", "replicasets/shop/")]
+    assert written[0] < written[1] < written[2]
+    with controllers(server):
+        assert old_pods.isdisjoint(wait_for_pods(server, "shop", REPLICAS))
+        time.sleep(15)  # The garbage collector and the namespace controller would act within this time.
     assert inventory(server, "shop") == expected
     assert inventory(server, "shop-staging") == sibling
     assert server.kubectl("get", "secrets", "--all-namespaces", "-o", "name").split() == ["secret/password"] * 2
@@ -298,9 +309,8 @@ def delete_and_revert(archive):
                 server.kubectl("wait", "--for=delete", "namespace/shop", f"--timeout={DEADLINE_S}s")
             archive.wait_for(store.revision())
             store.member.output("compact", "--physical", str(store.revision()))
-            with store.api_server("new") as server, controllers(server):
-                check_revert(store, server, archive, before)
-                assert pods.isdisjoint(wait_for_pods(server, "shop", REPLICAS))
+            with store.api_server("new") as server:
+                check_revert(store, server, archive, before, pods)
             archive.wait_for(store.revision())
         upload(archive.path)
         return time_before, before, store.revision()
@@ -346,6 +356,114 @@ def test_an_archive_reverts_and_restores_a_deleted_namespace(directory, options)
         with Store(*program) as store:
             check_restore(store, command, before, last_revision)
     check_field_names(directory)
+
+
+class LargeNamespace:
+    """The namespace `large`. Each of its custom objects owns a StatefulSet, which owns a claim."""
+
+    APPLICATIONS = [f"web{number}" for number in range(70)]  # One transaction of `revert` holds up to 64 keys.
+    DATABASES = [f"db{number}" for number in range(20)]
+    KINDS = {"api/v1": ("configmaps", "endpoints", "persistentvolumeclaims", "secrets", "serviceaccounts", "services"),
+             "apis/apps/v1": ("controllerrevisions", "deployments", "replicasets", "statefulsets"),
+             "apis/discovery.k8s.io/v1": ("endpointslices",), "apis/example.com/v1": ("databases",)}
+    PATHS = {kind: f"/{group}/namespaces/large/{kind}" for group, kinds in KINDS.items() for kind in kinds}
+
+    def __init__(self, server):
+        self.server = server
+        server.kubectl("create", "namespace", "large")
+        self.create("/apis/apiextensions.k8s.io/v1/customresourcedefinitions", "databases.example.com", spec={
+            "group": "example.com", "scope": "Namespaced", "names": {"kind": "Database", "plural": "databases"},
+            "versions": [{"name": "v1", "served": True, "storage": True,
+                          "schema": {"openAPIV3Schema": {"type": "object"}}}]})
+        wait_until("the custom kind", lambda: b"DatabaseList" in server.send("GET", self.PATHS["databases"]).read(),
+                   DEADLINE_S, 0.2)
+        for name in self.APPLICATIONS:
+            self.create(self.PATHS["deployments"], name, spec=self.workload(name, replicas=2))
+            self.create(self.PATHS["services"], name, spec={"selector": {"app": name}, "ports": [{"port": 80}]})
+            self.create(self.PATHS["secrets"], name, stringData={"word": name})
+        claim = {"metadata": {"name": "data"},
+                 "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}}
+        for name in self.DATABASES:
+            kind = {"apiVersion": "example.com/v1", "kind": "Database"}
+            owner = {**kind, "name": name, "uid": self.create(self.PATHS["databases"], name, **kind)}
+            self.create(self.PATHS["statefulsets"], name, [owner], spec=self.workload(
+                name, volumeClaimTemplates=[claim], persistentVolumeClaimRetentionPolicy={"whenDeleted": "Delete"}))
+
+    @staticmethod
+    def workload(name, **fields):
+        pod = {"metadata": {"labels": {"app": name}}, "spec": {"containers": [{"name": "main", "image": "main:1"}]}}
+        return {"selector": {"matchLabels": {"app": name}}, "template": pod, **fields}
+
+    def create(self, path, name, owners=(), **fields):
+        """Returns the UID of the new object."""
+        status, body = self.server.request("POST", path,
+                                           {"metadata": {"name": name, "ownerReferences": owners}, **fields})
+        assert status == 201, body
+        return body["metadata"]["uid"]
+
+    def metadata(self, path):
+        return [item["metadata"] for item in self.server.request("GET", path)[1]["items"]]
+
+    def uids(self):
+        """Returns the UIDs of the objects that are not being deleted, by kind and name. Leaves out the Pods."""
+        return {(kind, item["name"]): item["uid"] for kind, path in self.PATHS.items() for item in self.metadata(path)
+                if "deletionTimestamp" not in item}
+
+    def wait_for_controllers(self):
+        """Waits until each workload has its Pods, each Service its endpoints, and each claim its owner."""
+        pods = collections.Counter(self.APPLICATIONS * 2 + self.DATABASES)
+        wait_until("the Pods of every workload", lambda: pods == collections.Counter(
+            pod["labels"]["app"] for pod in self.metadata("/api/v1/namespaces/large/pods")), DEADLINE_S, 0.5)
+        wait_until("the endpoints", lambda: all(len(self.metadata(self.PATHS[kind])) == len(self.APPLICATIONS)
+                                                for kind in ("endpoints", "endpointslices")), DEADLINE_S, 0.5)
+        wait_until("the owners of the claims", lambda: all(
+            "ownerReferences" in claim for claim in self.metadata(self.PATHS["persistentvolumeclaims"])),
+            DEADLINE_S, 0.5)
+
+    def watch_with_interruptions(self, version):
+        """Like uids(), but for a watcher that begins after `version`, and has to resume after each event."""
+        seen = {}
+        for kind, path in self.PATHS.items():
+            position, newest = version, max(int(item["resourceVersion"]) for item in self.metadata(path))
+            while position < newest:
+                event = self.server.next_event(path, position)
+                assert event["type"] == "ADDED", event
+                item = event["object"]["metadata"]
+                seen[kind, item["name"]], position = item["uid"], int(item["resourceVersion"])
+        return seen
+
+
+@pytest.mark.usefixtures("kubernetes_tools")
+def test_a_large_namespace_returns_intact_if_the_controllers_are_paused(directory):
+    archive, rate = Archive(directory / "archive"), ("--kube-api-qps=500", "--kube-api-burst=500")
+    with Store(real_etcd()) as store:
+        store.start()
+        with archive.follow(store), store.api_server("key") as server:
+            # `revert` restores encrypted Secrets only if an existing one shows that their key is still in use.
+            server.kubectl("create", "secret", "generic", "survivor")
+            large = LargeNamespace(server)
+            with controllers(server, *rate):
+                large.wait_for_controllers()
+                before, revision = large.uids(), store.revision()
+                server.kubectl("delete", "namespace", "large", f"--timeout={DEADLINE_S}s")
+            assert not large.uids()
+            paused_at = store.revision()
+            archive.wait_for(paused_at)
+            output = archive.read("revert", "-endpoints", store.endpoints(), "-namespace", "large",
+                                  "-to", str(revision), "-yes")
+            assert large.uids() == before
+            seen = large.watch_with_interruptions(paused_at)
+            assert seen == before, f"the watcher has seen {len(seen)} of {len(before)} objects"
+            assert "stop kube-controller-manager" in output
+
+            with controllers(server, *rate):
+                large.wait_for_controllers()
+                # The garbage collector queues this deletion behind the work that it has found at its start.
+                server.kubectl("-n", "large", "delete", "database/db0")
+                server.kubectl("-n", "large", "wait", "--for=delete", "pvc/data-db0-0", f"--timeout={DEADLINE_S}s")
+                kept = {key: uid for key, uid in before.items() if "db0" not in key[1].split("-")}
+                assert large.uids() == kept
+    print(f"all {len(before)} objects have returned")
 
 
 class LiveNamespace:

@@ -217,6 +217,24 @@ distribute_certificates() {
 
 situation_machines() { :; }
 
+# The names also have the addresses fd00::1 to fd00::4, which a lookup returns first. kv4 has two further addresses,
+# 192.0.2.4 and 2001:db8::4, with which it can play a machine of another network. No other situation may follow.
+situation_dual_stack() {
+  local name
+  need nft
+  on kv4 nft 'add table inet probe; add chain inet probe input; add rule inet probe input reject with tcp reset' ||
+    skip "this kernel lacks nftables or its reject statement"
+  ip address add fd00::fe/64 dev machines nodad || skip "this kernel has no IPv6"
+  printf '%s\n' "fd00::"{"1 kv1","2 kv2","3 kv3","4 kv4"} >>/etc/hosts
+  for name in "${members[@]}" kv4; do
+    on "$name" tee /etc/hosts </run/machines/hosts >/dev/null
+    on "$name" sh -ec "ip address add fd00::${name#kv}/64 dev eth0 nodad
+      ip -4 route add default dev eth0; ip -6 route add default dev eth0"
+  done
+  on kv4 sh -ec "ip address add 192.0.2.4 dev eth0; ip address add 2001:db8::4 dev eth0 nodad"
+  [[ $(getent ahosts kv1) == fd00::1*10.0.0.1* ]] || skip "this machine's resolver does not return IPv6 and then IPv4"
+}
+
 situation_cluster() {
   form "insecure = true" "${members[@]}"
   put color blue
