@@ -28,7 +28,7 @@ struct Connector::Race {
 void Connector::connect(const addrinfo* addresses,
                         std::chrono::steady_clock::time_point deadline,
                         Callback callback) {
-  constexpr std::chrono::steady_clock::duration attempt_delay_max = std::chrono::milliseconds(250);
+  constexpr std::chrono::steady_clock::duration attempt_delay_max = std::chrono::milliseconds(100);
   race_ = std::make_shared<Race>(loop_, std::move(callback));
   for (const addrinfo* address = addresses; address != nullptr; address = address->ai_next) {
     tcp::endpoint& endpoint = race_->endpoints.emplace_back();
