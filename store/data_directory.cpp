@@ -205,14 +205,12 @@ EarlierFormatError::EarlierFormatError(const std::string& path)
 
 void DataDirectory::check_format() const {
   const auto check = [this](std::string_view name, std::int64_t format) {
-    // With the file `members`, another number in state.db is damage that can be repaired.
-    if (name == "state.db" && contains("members")) {
-      return;
-    }
     if (format == 1) {
       throw EarlierFormatError(path_of(name));
     }
-    if (format > format_version) {
+    // With the file `members`, a higher number in state.db is damage that can be repaired.
+    const bool is_repairable = name == "state.db" && contains("members");
+    if (format > format_version && !is_repairable) {
       throw StoreError(
           fmt::format("{} has format {}, but this version of graftd supports formats up to {}; use "
                       "the graftd version that wrote it",

@@ -10,7 +10,7 @@ RecoveryTracker::RecoveryTracker(const raft::Identity& identity,
     : node_(identity.node),
       raft_(raft),
       state_(state),
-      needs_read_index_(identity.incarnations.size() > 1 ||
+      needs_read_index_(identity.incarnations.size() > 1 || raft.is_rolled_back() ||
                         raft.snapshot_position().index != Index{}) {}
 
 void RecoveryTracker::advance(StepContext& ctx, bool may_serve) {

@@ -124,14 +124,15 @@ void RequestRouter::execute_as_leader(StepContext& ctx, PendingId pending_id) {
        !handlers_.compactor.admit_write_after_delete())) {
     const std::string reason =
         facts_.raft.disk_space() == DiskSpace::enough
-            ? "a majority of the voters cannot store more data, because disks are full"
-            : "the disk of the leader " + facts_.node.text +
-                  " is full, and no other server could take over";
+            ? "a majority of the voters cannot store more data"
+            : "the leader " + facts_.node.text +
+                  " cannot store more data, and no other server could take over";
     return responder_.respond(
         ctx,
         pending_id,
         kv::Error{kv::ErrorCode::no_space,
-                  reason + "; free some space there, or delete keys and compact the history"});
+                  reason + "; free some space there, or delete keys and compact the history; if "
+                           "there is space, the log there names a file that was deleted"});
   }
   // Membership changes have no other check. Reads and writes are checked again when they take
   // effect.

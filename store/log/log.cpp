@@ -231,12 +231,12 @@ void LogStore::Impl::run_maintenance(int pages, int delay_pages) {
   if (database().wal_pages() < maintenance_postponed_until || is_identity_file_stale) {
     return;
   }
+  const bool was_postponed = std::exchange(maintenance_postponed_until, 0) != 0;
   const bool is_segment_due = segment_bytes >= bytes_min && !needs_previous();
   const bool is_checkpoint_due =
       wal_bytes >= bytes_min &&
       wal_entry_bytes <= std::min(checkpoint_bytes_max, wal_bytes / checkpoint_gain_min);
-  if ((is_segment_due || is_checkpoint_due) && delay_pages > 0 &&
-      maintenance_postponed_until == 0) {
+  if ((is_segment_due || is_checkpoint_due) && delay_pages > 0 && !was_postponed) {
     maintenance_postponed_until = database().wal_pages() + delay_pages;
   } else if (is_segment_due) {
     begin_segment();

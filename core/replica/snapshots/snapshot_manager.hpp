@@ -52,7 +52,7 @@ class SnapshotManager {
                   Timestamps now);
 
   // Adds a newly applied entry to the backlog, by its size or by its effect, whichever is larger. A
-  // snapshot is due when the backlog reaches Options::snapshot_bytes_max.
+  // snapshot is due when the backlog reaches 75 to 100% of Options::snapshot_bytes_max.
   void on_applied(const Entry& entry) {
     unsaved_bytes_ +=
         std::max<std::uint64_t>(approximate_bytes(entry), state_.store().drain_unsaved_cost());

@@ -79,9 +79,10 @@ void SnapshotPacer::on_save_finished(Instant now) {
   saving_bytes_ = 0;
 }
 
-// A small periodic save would measure the latency of the disk, not its throughput.
+// A small periodic save would measure the latency of the disk, not its throughput. A save by size
+// may come a little early (see SnapshotManager).
 std::optional<std::uint64_t> SnapshotPacer::measure(Instant now) const {
-  if (saving_bytes_ < options_.snapshot_bytes_max || now <= save_started_at_) {
+  if (saving_bytes_ < options_.snapshot_bytes_max / 2 || now <= save_started_at_) {
     return std::nullopt;
   }
   return saving_bytes_ * std::uint64_t{microseconds_per_second} /
