@@ -15,7 +15,7 @@ namespace graftd::net {
 bool wait_for_socket(int socket, short events, std::chrono::steady_clock::time_point deadline);
 
 // Connects to one address of a getaddrinfo(3) list, as Connector does. Returns a non-blocking
-// socket with TCP_NODELAY, which the caller must close, or the errno value of the last address
+// socket with TCP_NODELAY, which the caller must close, or an errno value
 // (ETIMEDOUT at the deadline).
 boost::system::result<int> connect_tcp(const addrinfo* addresses,
                                        std::chrono::steady_clock::time_point deadline);

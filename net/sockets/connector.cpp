@@ -10,6 +10,7 @@
 
 namespace graftd::net {
 
+using boost::asio::error::connection_refused;
 using boost::asio::ip::tcp;
 
 struct Connector::Race {
@@ -22,7 +23,7 @@ struct Connector::Race {
   std::chrono::steady_clock::duration attempt_delay{};
   std::deque<tcp::socket> attempts;  // One for each of the first endpoints.
   std::size_t failures = 0;
-  boost::system::error_code last_address_error = boost::asio::error::timed_out;
+  boost::system::error_code error = boost::asio::error::timed_out;
 };
 
 void Connector::connect(const addrinfo* addresses,
@@ -70,8 +71,9 @@ void Connector::on_attempt_ended(std::size_t attempt, const boost::system::error
     return callback(std::move(socket));
   }
   ++race_->failures;
-  if (attempt + 1 == race_->endpoints.size()) {
-    race_->last_address_error = error;
+  const bool is_last = attempt + 1 == race_->endpoints.size();
+  if (error == connection_refused || (is_last && race_->error != connection_refused)) {
+    race_->error = error;
   }
   if (race_->attempts.size() < race_->endpoints.size()) {
     start_attempt();
@@ -82,7 +84,7 @@ void Connector::on_attempt_ended(std::size_t attempt, const boost::system::error
 }
 
 boost::system::error_code Connector::give_up() {
-  const boost::system::error_code error = race_->last_address_error;
+  const boost::system::error_code error = race_->error;
   cancel();
   return error;
 }

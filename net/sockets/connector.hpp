@@ -19,7 +19,7 @@ namespace graftd::net {
 // still gets all of it. Use the object only on the loop's thread.
 class Connector {
  public:
-  // The connected socket, or the error of the last address.
+  // The connected socket, or an error as give_up() returns it.
   using Result = boost::system::result<boost::asio::ip::tcp::socket>;
   using Callback = std::function<void(Result)>;
 
@@ -41,8 +41,9 @@ class Connector {
   // Returns true from connect() until the callback or a cancellation.
   bool is_connecting() const { return race_ != nullptr; }
 
-  // Like cancel(), but returns the error of the last address, which is `timed_out` if that address
-  // has not answered. Requires: is_connecting().
+  // Like cancel(), but returns an error. That is `connection_refused` if any address has refused,
+  // which shows that the machine runs. Otherwise it is the error of the last address, or
+  // `timed_out` if that address has not answered. Requires: is_connecting().
   boost::system::error_code give_up();
 
   // Closes all attempts. The callback is not called.

@@ -100,17 +100,13 @@ TEST_CASE_FIXTURE(Name, "a slow address keeps its chance after the later ones ha
   CHECK(connect(30s).value() == slow.local_endpoint().port());
 }
 
-TEST_CASE_FIXTURE(Name, "the error is that of the last address") {
-  SUBCASE("a stopped server behind a blocked address") {
-    add_firewall();
-    add_closed_port();
-    CHECK(connect(500ms).error() == boost::system::errc::connection_refused);
-  }
-  SUBCASE("a silent machine behind a rejected address") {
-    add_closed_port();
-    add_firewall();
-    CHECK(connect(100ms).error() == boost::system::errc::timed_out);
-  }
+TEST_CASE_FIXTURE(Name, "a refusal at any address explains the failure") {
+  add_firewall();
+  CHECK(connect(100ms).error() == boost::system::errc::timed_out);
+  add_closed_port();
+  CHECK(connect(500ms).error() == boost::system::errc::connection_refused);
+  add_firewall();
+  CHECK(connect(500ms).error() == boost::system::errc::connection_refused);
 }
 
 }  // namespace
