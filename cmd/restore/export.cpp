@@ -97,9 +97,14 @@ class WorkingCopy {
 };
 
 void check_fence(const store::DataDirectory& directory,
+                 const Record& record,
                  const ExportFlags& flags,
                  boost::json::array& losses) {
-  if (const std::optional<std::string> damage = store::etcd::find_fence_damage(directory.path())) {
+  // Until graftd has a store, the file may be etcd's only database.
+  const bool has_store =
+      record.stage != Record::Stage::converting && node::has_store_files(directory.path());
+  if (const auto damage =
+          has_store ? store::etcd::find_fence_damage(directory.path()) : std::nullopt) {
     if (!flags.salvage) {
       throw std::runtime_error(*damage + store::etcd::fence_damage_advice);
     }
@@ -126,7 +131,7 @@ void require_complete_store(const store::DataDirectory& directory,
       throw;
     }
   }
-  check_fence(directory, flags, losses);
+  check_fence(directory, record, flags, losses);
   if (record.stage == Record::Stage::converting ||
       (record.relies_on_etcd() && !flags.salvage && !directory.contains("identity"))) {
     throw std::runtime_error(

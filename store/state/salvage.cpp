@@ -443,9 +443,17 @@ class StateSalvage {
     const Digest hash = kv::compute_state_hash(store, state_.sessions);
     if (std::exchange(metadata.state_hash, hash) != hash) {
       report_lost_keys(revision);
+    } else {
+      is_exact_ = true;
+      on_loss_(fmt::format(
+          "every key in state.db is intact, but the history before revision {} is left out",
+          revision.value));
     }
     return release_snapshot(state_);
   }
+
+  // Returns true if run() has found the very keys, leases and users that the snapshot had.
+  bool is_exact() const { return is_exact_; }
 
  private:
   void read_records() {
@@ -550,6 +558,7 @@ class StateSalvage {
   Revision latest_{1};
   std::set<std::string> lost_keys_;
   bool has_unknown_keys_ = false;
+  bool is_exact_ = false;
 };
 
 // Verifies state.db on its own, because the log may be too damaged to say whose it is.
@@ -637,7 +646,9 @@ FinalState salvage_final_state(DataDirectory& directory, const LossCallback& on_
       !log.is_compacted && !log.entries.empty() && log.entries.size() == log.last_index.value;
   if (!is_intact && !is_whole_log) {
     try {
-      snapshot = StateSalvage(directory, on_loss).run();
+      StateSalvage salvage(directory, on_loss);
+      snapshot = salvage.run();
+      is_intact = salvage.is_exact();
     } catch (const SqliteError&) {
       on_loss(
           "nothing in state.db can be read, so its keys, leases, users and roles are lost; check "

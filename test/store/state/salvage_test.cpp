@@ -368,6 +368,8 @@ TEST_CASE("any block of state.db may be lost, and those of the first page cost n
       if (offset < store::page_bytes(store::Journal::rollback)) {
         CHECK((values_of(state.store) == values_of(node.source.state)));
         CHECK(state.store.auth() == node.source.state.auth());
+        CHECK(!node.reports("may have depended on lost data"));
+        CHECK((node.losses.empty() || node.reports("the history before revision")));
       }
     }
   }

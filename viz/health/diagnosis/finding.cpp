@@ -21,7 +21,7 @@ constexpr std::array cause_texts = {
     CauseText{CauseCode::data_corrupt, "data-corrupt", "corrupt data"},
     CauseText{CauseCode::data_lost, "data-lost", "lost data"},
     CauseText{CauseCode::cluster_id_mismatch, "cluster-id-mismatch", "a peer in another cluster"},
-    CauseText{CauseCode::disk_full, "disk-full", "no disk space, or cannot write its files"},
+    CauseText{CauseCode::disk_full, "disk-full", "a full disk or unwritable files"},
     CauseText{CauseCode::quota_exceeded, "quota-exceeded", "too little quota"},
     CauseText{CauseCode::peer_certificate, "peer-certificate", "a peer certificate problem"},
     CauseText{CauseCode::wrong_address, "wrong-address", "a wrong address"},

@@ -6,6 +6,7 @@
 #include "net/encoding/json_text.hpp"
 #include "net/rest/inspection.hpp"
 #include "net/rest/key_value_json.hpp"
+#include "net/rest/route_request.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/core.h>
@@ -26,6 +27,11 @@ constexpr std::uint64_t page_bytes_max = 64 << 20;
 
 std::uint64_t number_parameter(const http::Request& request, std::string_view name) {
   return std::strtoull(request.query_value(name).value_or("").c_str(), nullptr, 10);
+}
+
+bool is_enabled(const http::Request& request, std::string_view name) {
+  const std::optional<std::string> value = request.query_value(name);
+  return value && rest::parse_boolean_param(*value).value_or(true);
 }
 
 std::uint64_t limit_parameter(const http::Request& request) {
@@ -135,7 +141,7 @@ http::Response Reader::get(const std::string& key) {
 
 http::Response Reader::list(const http::Request& request) {
   const kv::KeyRange range = kv::prefix_range(request.query_value("prefix").value_or(""));
-  const bool keys_only = request.query_value("keys").has_value();
+  const bool keys_only = is_enabled(request, "keys");
   const store::archive::State& keys = state(range);
   std::vector<kv::KeyValue> page;
   std::vector<const Version*> versions;
@@ -184,8 +190,8 @@ Reader::Page Reader::find_changes(const http::Request& request) {
   const std::optional<std::string> key = request.query_value("key");
   const kv::KeyRange range = key ? kv::single_key_range(*key)
                                  : kv::prefix_range(request.query_value("prefix").value_or(""));
-  const bool only_deletes = request.query_value("deletes").has_value();
-  const bool has_values = !request.query_value("keys");
+  const bool only_deletes = is_enabled(request, "deletes");
+  const bool has_values = !is_enabled(request, "keys");
   const std::uint64_t limit = limit_parameter(request);
   const std::span<const Span> spans = archive_.spans();
   Page page{.span = at_.is_latest() ? &spans.back() : moment().span};
@@ -303,7 +309,7 @@ std::vector<std::optional<Version>> Reader::find_previous(const Page& page) {
 
 http::Response Reader::history(const http::Request& request) {
   Page page = find_changes(request);
-  const bool keys_only = request.query_value("keys").has_value();
+  const bool keys_only = is_enabled(request, "keys");
   std::size_t count = page.changes.size();
   const auto previous = request.query_value("previous")
                             ? find_previous(page)

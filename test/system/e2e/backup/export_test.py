@@ -178,15 +178,6 @@ class Salvage(ExportTestCase):
         self.assertIn(f"Damage: cannot read {fence}", self.export(node, "-salvage"))
         self.assertEqual(self.exported_pairs(), self.pairs)
 
-    def test_another_format_number_in_the_first_page_is_damage(self):
-        node = self.stopped_node()
-        for number in (1, 9):
-            with open(node.data_file("state.db"), "r+b") as file:
-                file.seek(60)
-                file.write(number.to_bytes(4, "big"))
-            self.export(node, "-salvage")
-            self.assertEqual(self.exported_pairs(), self.pairs)
-
     def test_a_flipped_bit_in_the_snapshot_loses_only_the_keys_that_are_named(self):
         node = self.stopped_node()
         flip_bit(node.data_file("values-000001"), b"<saved100>")

@@ -118,7 +118,8 @@ class FullDisk(unittest.TestCase):
             cluster.wait_leader()
             for number in range(30):
                 self.assertEqual(node.put(f"k{number}", "x" * 300_000).status, 200)
-            wait_until("the last snapshot", lambda: node.status()["snapshot_index"] >= 28)
+            while node.status()["snapshot_index"] < 28:  # The size at which a save begins is random.
+                self.assertEqual(node.put("filler", "x" * 300_000).status, 200)
             disk.fill(1_000_000)
             for stop in (node.kill, node.terminate):
                 stop()

@@ -156,7 +156,7 @@ test("Play elects a leader and is one command, and a server's menu writes, reads
   }
 });
 
-test("the guide's lesson plays, is read again after an edit, and travels in its link", { skip }, async (t) => {
+test("the guide's lesson plays, travels in its link, and opens after an edit", { skip }, async (t) => {
   const guide = await readFile(new URL("../../../../docs/guides/raft-lessons.md", import.meta.url), "utf8");
   const [, text] = /```scenario\n(.*?)```/s.exec(guide);
   const { path, remove } = await temporaryDirectory();
@@ -175,10 +175,10 @@ test("the guide's lesson plays, is read again after an edit, and travels in its 
   assert.deepEqual(await stateOf(await open(t, (await startLessons(t)).url + hash)), await stateOf(page));
 
   await writeFile(file, "# <img src=x onerror=alert(1)>\ncluster A B\n\ndeliver A\n");
-  await page.reload();
+  await page.setInputFiles("input[type=file]", file);
   await waitForText(page, "#error", /^Line 4, “deliver A”: no message "A" is in flight/);
   await writeFile(file, "# <img src=x onerror=alert(1)>\ncluster A B\n");
-  await page.reload();
+  await page.setInputFiles("input[type=file]", file);
   await waitForText(page, ".prose", /^<img src=x/);
 });
 
