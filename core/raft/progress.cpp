@@ -26,7 +26,7 @@ void Progress::on_sent(Index last, std::uint64_t bytes) {
          "no entries are sent to a follower that is waiting for a snapshot");
   if (state_ == State::probe) {
     if (!probe_sent_) {
-      probe_bytes_ = bytes;
+      probe_ = {last, bytes};
     }
     probe_sent_ = true;
     return;
@@ -45,8 +45,7 @@ void Progress::on_accepted(Index match, MessageId message, std::uint64_t request
   last_accept_id_ = std::max(last_accept_id_, message);
   const bool is_stale_reply = state_ == State::probe && request_round < probe_round_;
   if (state_ != State::replicate && !is_stale_reply) {
-    state_ = State::replicate;
-    next_ = match_.next();
+    become_replicate();
   }
   next_ = std::max(next_, match_.next());
   while (!inflight_.empty() && inflight_.front().last <= match_) {
@@ -97,10 +96,23 @@ void Progress::become_probe() {
   inflight_bytes_ = 0;
 }
 
-void Progress::allow_probe() {
-  constexpr std::uint64_t repeated_bytes_max = 1024;
-  probe_sent_ = probe_sent_ && probe_bytes_ > repeated_bytes_max;
+// The reply to an earlier heartbeat can end the probing while a large probe is still in transit.
+// That probe then becomes the first request of the window, so that its entry is not sent twice.
+void Progress::become_replicate() {
+  const bool keeps_probe = awaits_large_probe() && probe_.last == match_.next();
+  state_ = State::replicate;
+  next_ = match_.next();
+  if (keeps_probe) {
+    on_sent(probe_.last, probe_.bytes);
+  }
 }
+
+bool Progress::awaits_large_probe() const {
+  constexpr std::uint64_t repeated_bytes_max = 1024;
+  return probe_sent_ && probe_.bytes > repeated_bytes_max;
+}
+
+void Progress::allow_probe() { probe_sent_ = awaits_large_probe(); }
 
 void Progress::become_snapshot() {
   become_probe();

@@ -124,6 +124,9 @@ class Progress {
     std::uint64_t bytes = 0;
   };
 
+  void become_replicate();
+  bool awaits_large_probe() const;
+
   State state_ = State::probe;
   Index match_;
   Index next_;
@@ -131,7 +134,7 @@ class Progress {
   std::uint64_t probe_round_ = 0;  // See set_probe_round().
   bool fenced_ = false;
   bool probe_sent_ = false;
-  std::uint64_t probe_bytes_ = 0;  // The size of the entries of the unanswered probe.
+  Inflight probe_;  // The unanswered probe, while `probe_sent_` is true.
   std::deque<Inflight> inflight_;
   std::uint64_t inflight_bytes_ = 0;
 };

@@ -49,6 +49,16 @@ TEST_CASE("an accepted probe switches to the replicate state") {
   CHECK(progress.next() == Index{6});
 }
 
+TEST_CASE("a large probe is not sent again when the reply to a heartbeat overtakes it") {
+  Progress progress({5});
+  progress.on_sent({5}, 100'000);
+  progress.on_accepted({4});
+  CHECK(progress.next() == Index{6});
+  CHECK(progress.inflight() == 1);
+  CHECK(progress.on_rejected({5}, {4}));  // The next heartbeat shows that the probe was lost.
+  CHECK(progress.next() == Index{5});
+}
+
 TEST_CASE("G7: sending pauses at the limit of in-flight messages or bytes") {
   Options options;
   options.inflight_messages_max = 2;
