@@ -23,10 +23,19 @@ bool has_outlasted(const Leadership& leadership,
   if (records.moments.empty()) {
     return true;
   }
-  const auto& standings = records.moments[moment_index_at(records.moments, end_us)]->members;
-  const auto found = standings.find(leadership.leader);
-  return found == standings.end() ||
-         (!diagnosis::is_absent(found->second) && found->second != Standing::unreported);
+  const auto standing_in = [&](std::size_t moment) {
+    const auto& standings = records.moments[moment]->members;
+    const auto found = standings.find(leadership.leader);
+    return found == standings.end() ? Standing::serving : found->second;
+  };
+  const std::size_t last = moment_index_at(records.moments, end_us);
+  for (std::size_t moment = moment_index_at(records.moments, failure.begin().at_us); moment < last;
+       ++moment) {
+    if (standing_in(moment) == Standing::down) {
+      return false;
+    }
+  }
+  return !diagnosis::is_absent(standing_in(last)) && standing_in(last) != Standing::unreported;
 }
 
 class FailureWriter {

@@ -227,9 +227,16 @@ void Saboteur::on_event(Node& node, const event::Event& event) {
 // for the quorum. That spreads the state by design, so the chunk is lost instead.
 bool Saboteur::filter_message(Node& node, const raft::Message& message) {
   const auto* chunk = std::get_if<raft::InstallSnapshotRequest>(&message.body);
-  if (!node.is_diverged || chunk == nullptr || !chunk->done ||
-      chunk->position.index < diverged_after_ || store_of(node).find("!bug") == nullptr) {
+  if (chunk == nullptr) {
     return !node.is_diverged || !std::holds_alternative<raft::ForwardReply>(message.body);
+  }
+  const std::pair transfer(message.term, chunk->transfer_id);
+  if (!node.is_diverged) {
+    intact_transfers_.insert(transfer);
+  }
+  if (intact_transfers_.contains(transfer) || !chunk->done ||
+      chunk->position.index < diverged_after_ || store_of(node).find("!bug") == nullptr) {
+    return true;
   }
   require(!knows_dispute_ || withheld_snapshots_.contains(chunk->position.index),
           "a disputed node completes no snapshot, even after a restart",

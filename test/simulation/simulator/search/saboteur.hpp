@@ -49,6 +49,8 @@ class Saboteur {
   std::optional<std::uint64_t> outvoted_after_;
   bool knows_dispute_ = false;  // The diverged node has reported one, in any of its processes.
   std::set<Index> withheld_snapshots_;
+  // The term and ID of each transfer whose snapshot was taken from a state without damage.
+  std::set<std::pair<Term, std::uint64_t>> intact_transfers_;
 };
 
 }  // namespace graftd::sim

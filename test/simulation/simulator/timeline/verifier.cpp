@@ -325,7 +325,13 @@ class Verifier {
     if (incident.cause.value_or(CauseCode::unknown) != CauseCode::unknown &&
         !is_about_membership(incident) && (!is_announced || incident.kind.starts_with("leader-"))) {
       const auto cause = faults_by_cause.find(*incident.cause);
-      expect(cause != faults_by_cause.end() && is_true(cause->second, to),
+      // Peers need a second to tell a process that has exited from one that is silent, so an exit
+      // within that time stands for the silence before it.
+      const Duration redial =
+          incident.cause == CauseCode::process_stopped ? std::chrono::seconds(1) : Duration{};
+      const bool is_silent_first = is_true({ServerFault::paused}, to);
+      expect(cause != faults_by_cause.end() &&
+                 is_true(cause->second, is_silent_first ? to + redial : to),
              "the cause is false",
              incident);
     }
