@@ -167,7 +167,11 @@ test("the space view shows what fills the memory if that quota is the closer one
   cluster.children.push(spawn("prlimit", [`--data=${256 << 20}`, ...old.spawnargs], { cwd: cluster.cwd, stdio: "ignore" }));
   await until("apply the limit",
     () => cluster.send("GET", "/v1/usage").then(({ text }) => text.includes("memory_bytes"), () => false), 60_000);
-  const page = await openPage(t, (await cluster.attach(["-nodes", url])).url);
+  const vizor = await cluster.attach(["-nodes", url]);
+  // The view reads the quota once, from the member's latest report, which can be a second old.
+  await until("report the limit",
+    async () => (await (await fetch(`${vizor.url}api/members`)).json()).members[0]?.memory_scarcer, 20_000);
+  const page = await openPage(t, vizor.url);
   await see(page, /cp1/, "vizor-members");
   await go(page, "view=space&prefix=");
   await see(page, /KiB of \S+\sMiB in use.* of the memory quota[^]*small\/ 100%[^]*large\//);
