@@ -131,8 +131,7 @@ constexpr auto state_rows = std::to_array<Row>({
      Health::passes,
      std::nullopt,
      "this member, or a voter that it needs for a quorum, cannot write: it has no disk space, or "
-     "its "
-     "files were deleted"},
+     "its files were deleted"},
     {disk_stalled, "disk_stalled", Health::passes, std::nullopt, "the disk has stalled"},
     {duplicate_peer,
      "duplicate_peer",

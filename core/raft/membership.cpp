@@ -40,7 +40,7 @@ std::optional<std::string> Raft::membership_obstacle() const {
     return "another membership change is in progress";
   }
   if (disk_space_ != DiskSpace::enough) {
-    return "the leader's disk is full";
+    return "the leader cannot store more data";
   }
   return std::nullopt;
 }

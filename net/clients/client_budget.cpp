@@ -38,10 +38,6 @@ constexpr std::size_t request_divisor = 3;
 // gets, and what an eviction releases in addition, so that the accounts are seldom compared.
 constexpr std::size_t little_divisor = 32;
 
-// What is reserved for a response of 64 KiB, which exists twice while it is encoded. It fits the
-// initial window of an HTTP/2 stream, and so leaves at once even for a slow client.
-constexpr std::size_t short_response_reservation_max = 2 * (64 << 10);
-
 // How long a large request or response waits before it evicts a much larger user.
 constexpr std::chrono::seconds eviction_delay{2};
 
@@ -62,12 +58,13 @@ constexpr std::size_t counter_of(MemoryUse use) {
 
 constexpr std::size_t memory_counter = counter_of(Resource::memory);
 constexpr std::size_t shared_counter = resource_count + memory_use_count;
+constexpr std::size_t short_counter = shared_counter + 1;
 constexpr std::size_t work_measure = resource_count;  // The last item of budget_tree::Amounts.
 constexpr int sum_bits = 2;
 constexpr std::int64_t sum_mask = (1 << sum_bits) - 1;
 
 constexpr bool is_memory_use(std::size_t counter) {
-  return counter >= resource_count && counter != shared_counter;
+  return counter >= resource_count && counter < shared_counter;
 }
 
 // Requests end by themselves, and closing their connection would not end them sooner.
@@ -341,9 +338,8 @@ bool ClientAccount::can_allocate(std::size_t bytes) {
 
 Charge ClientAccount::try_reserve(MemoryUse use, std::size_t bytes, Turn& turn) {
   ensure(use != MemoryUse::standing, "only memory that is released by itself is waited for");
-  // Such a response passes the waiters. It does not count as memory of their kind, or a stream of
-  // them would keep the guaranteed share occupied.
-  if (use == MemoryUse::response && bytes <= short_response_reservation_max && !is_evicted_ &&
+  // A short response passes the waiters, so it must not occupy their guaranteed share.
+  if (use == MemoryUse::response && bytes <= short_response_memory_max && !is_evicted_ &&
       budget_->fits(bytes, large_percent)) {
     return charge(Resource::memory, bytes);
   }
@@ -379,6 +375,11 @@ Charge ClientAccount::try_charge_fields(std::size_t fields) {
 Charge ClientAccount::charge_shared(std::size_t bytes) {
   grow(shared_counter, bytes);
   return {shared_from_this(), shared_counter, bytes};
+}
+
+Charge ClientAccount::count_short_responses(std::size_t bytes) {
+  grow(short_counter, bytes);
+  return {shared_from_this(), short_counter, bytes};
 }
 
 std::string ClientAccount::user() const {
@@ -615,6 +616,16 @@ std::size_t ClientBudget::in_progress(MemoryUse use) const {
   return used(authenticated_sum, counter_of(use)) + shared;
 }
 
+// Short responses can keep the memory filled up to their line, but not beyond it. Beyond that line
+// they count too, because the guarantee would otherwise admit them without end.
+std::size_t ClientBudget::ahead_of_oldest(MemoryUse use) const {
+  const std::size_t bytes = in_progress(use);
+  if (use != MemoryUse::response || !fits(0, large_percent)) {
+    return bytes;
+  }
+  return bytes - std::min(bytes, used(authenticated_sum, short_counter));
+}
+
 std::size_t ClientBudget::large_input_bytes() const {
   return in_progress(MemoryUse::upload) + in_progress(MemoryUse::request);
 }
@@ -796,7 +807,7 @@ bool ClientBudget::take_turn(ClientAccount& account, MemoryUse use, std::size_t 
   if (is_plentiful(use, ahead + bytes)) {
     return true;
   }
-  if (ahead == 0 && in_progress(use) <= guaranteed_bytes()) {
+  if (ahead == 0 && ahead_of_oldest(use) <= guaranteed_bytes()) {
     waiters.overdraft = bytes;
     return true;
   }

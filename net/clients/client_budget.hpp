@@ -326,6 +326,10 @@ class ClientAccount : public std::enable_shared_from_this<ClientAccount> {
   // are compared, but the budget's sum contains them only once.
   Charge charge_shared(std::size_t bytes);
 
+  // Records that `bytes` of the unsent responses, which are charged already, belong to short ones
+  // (short_response_memory_max). Those may have passed the oldest waiter, and so do not delay it.
+  Charge count_short_responses(std::size_t bytes);
+
   // Returns true if the connection has a request in progress. Thread-safe.
   bool has_requests() const;
 
@@ -378,8 +382,8 @@ class ClientAccount : public std::enable_shared_from_this<ClientAccount> {
   using Clock = std::chrono::steady_clock;
 
   // There is a counter for each Resource, one for each MemoryUse, which is a part of the one for
-  // the memory, and one for the referenced SharedOutput.
-  static constexpr std::size_t counter_count = resource_count + memory_use_count + 1;
+  // the memory, one for the referenced SharedOutput, and one for the short responses.
+  static constexpr std::size_t counter_count = resource_count + memory_use_count + 2;
 
   // Adds `delta` to a counter and to the budget's sum. Thread-safe.
   void add(std::size_t counter, std::int64_t delta);
@@ -496,6 +500,8 @@ class ClientBudget : public std::enable_shared_from_this<ClientBudget> {
   // Returns true if any client may reserve `bytes`.
   bool is_plentiful(MemoryUse use, std::size_t bytes) const;
   std::size_t in_progress(MemoryUse use) const;
+  // Returns the part of in_progress() for which the oldest waiter of this kind waits.
+  std::size_t ahead_of_oldest(MemoryUse use) const;
   std::size_t large_input_bytes() const;
 
   // Returns the memory beyond the limit that is released soon, without an eviction.

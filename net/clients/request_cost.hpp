@@ -10,6 +10,10 @@ namespace graftd::net {
 // A request up to this size never waits behind larger ones.
 inline constexpr std::size_t small_request_bytes_max = 4 << 10;
 
+// The memory of a short response, which may pass larger ones. Such a response has up to 64 KiB, and
+// exists twice while it is encoded.
+inline constexpr std::size_t short_response_memory_max = 2 * (64 << 10);
+
 // The replica has one copy of a started request, and the authorizer keeps another for retries. The
 // connection charges them.
 inline constexpr std::size_t started_request_copies = 2;

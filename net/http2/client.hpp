@@ -18,7 +18,8 @@ class Client {
     std::size_t standing = 0;
     std::size_t output = 0;
     std::size_t other = 0;
-    std::size_t shared = 0;  // The net::SharedOutput that it references.
+    std::size_t shared = 0;        // The net::SharedOutput that it references.
+    std::size_t short_output = 0;  // The part of `output` and `shared` in short responses.
   };
 
   // The arguments are those of http::ConnectionHandoff.
@@ -31,7 +32,8 @@ class Client {
         standing_(account_->charge(net::MemoryUse::standing, 0)),
         output_(account_->charge(net::MemoryUse::response, 0)),
         other_(account_->charge(net::Resource::memory, 0)),
-        shared_(account_->charge_shared(0)) {
+        shared_(account_->charge_shared(0)),
+        short_output_(account_->count_short_responses(0)) {
     account_->set_idle(is_idle_);
   }
 
@@ -51,6 +53,7 @@ class Client {
     output_.resize(memory.output);
     standing_.resize(memory.standing);
     shared_.resize(memory.shared);
+    short_output_.resize(memory.short_output);
   }
 
   // Records in the account whether the connection has no streams.
@@ -69,6 +72,7 @@ class Client {
   net::Charge output_;
   net::Charge other_;
   net::Charge shared_;
+  net::Charge short_output_;
   bool is_idle_ = false;
 };
 

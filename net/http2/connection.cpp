@@ -497,7 +497,8 @@ void Connection::update_account() {
                   .output = usage.output + channel_.allocated_bytes(),
                   .other = usage.memory - usage.standing - usage.output +
                            header_.allocated_bytes() + unread_.capacity(),
-                  .shared = usage.shared});
+                  .shared = usage.shared,
+                  .short_output = usage.short_output});
   if (!is_closed_) {
     client_.set_idle(streams_.empty());
   }

@@ -1,5 +1,6 @@
 #include "net/http2/stream.hpp"
 
+#include "net/clients/request_cost.hpp"
 #include "net/http2/connection.hpp"
 
 #include <algorithm>
@@ -38,6 +39,7 @@ void Stream::check_timeouts() {
 
 void Stream::update_usage() {
   const std::size_t output = output_.owned_bytes();
+  const std::size_t unsent = output + output_.shared_bytes();
   const std::size_t input = input_.allocated_bytes();
   set_usage({.memory = own_bytes() + input - std::min(input, reserved_input_bytes()) + output,
              .standing = is_streaming() ? own_bytes() : 0,
@@ -45,6 +47,7 @@ void Stream::update_usage() {
              .input = input_.size(),
              .output = output,
              .unary_output = is_streaming() ? 0 : output,
+             .short_output = unsent <= net::short_response_memory_max ? unsent : 0,
              .authenticating = usage_.authenticating});
 }
 

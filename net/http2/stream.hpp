@@ -21,6 +21,7 @@ struct StreamUsage {
   std::size_t input = 0;           // Bytes received and not yet passed to a handler.
   std::size_t output = 0;          // Unsent bytes, without `shared`.
   std::size_t unary_output = 0;    // Unsent bytes of responses that are not streamed.
+  std::size_t short_output = 0;    // Unsent bytes, with `shared`, of streams that have few.
   std::size_t authenticating = 0;  // Streams that have neither accepted input nor ended.
 };
 

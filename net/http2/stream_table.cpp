@@ -53,6 +53,7 @@ void StreamTable::replace_usage(const StreamUsage& previous, const StreamUsage& 
   usage_.input += current.input - previous.input;
   usage_.output += current.output - previous.output;
   usage_.unary_output += current.unary_output - previous.unary_output;
+  usage_.short_output += current.short_output - previous.short_output;
   usage_.authenticating += current.authenticating - previous.authenticating;
 }
 

@@ -73,7 +73,8 @@ std::optional<std::string> find_fence_damage(const std::string& member_directory
   constexpr std::size_t meta_pages_bytes_max = 2 * (64 << 10);
   const std::string path = files::path(member_directory) / database_file;
   const FileDescriptor file(open(path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
-  if ((!file && (errno == ENOENT || errno == ENOTDIR)) || is_fence(path)) {
+  // A file of another owner is not damaged. has_unfenced_database() reports it.
+  if ((!file && (errno == ENOENT || errno == ENOTDIR || errno == EACCES)) || is_fence(path)) {
     return std::nullopt;
   }
   std::string start(meta_pages_bytes_max, '\0');

@@ -231,7 +231,8 @@ void LogStore::Impl::run_maintenance(int pages, int delay_pages) {
   if (database().wal_pages() < maintenance_postponed_until || is_identity_file_stale) {
     return;
   }
-  const bool was_postponed = std::exchange(maintenance_postponed_until, 0) != 0;
+  const bool was_postponed = maintenance_postponed_until != 0;
+  maintenance_postponed_until = 0;
   const bool is_segment_due = segment_bytes >= bytes_min && !needs_previous();
   const bool is_checkpoint_due =
       wal_bytes >= bytes_min &&

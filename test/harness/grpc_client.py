@@ -176,13 +176,17 @@ class GrpcConnection(Http2Session):
             raise GrpcError(stream.detail or stream.outcome)
         assert not stream.input, "the last message is incomplete"
 
+    def flush(self):
+        """Sends the queued frames."""
+        if self.output:
+            self.socket.sendall(self.output)
+            self.output.clear()
+
     def exchange(self):
         """Sends the queued frames, and waits for input."""
         if self.goaway:
             raise ConnectionError(f"the server sent {self.goaway}")
-        if self.output:
-            self.socket.sendall(self.output)
-            self.output.clear()
+        self.flush()
         data = self.socket.recv(1 << 18)
         if not data:
             raise ConnectionError("the server closed the connection")

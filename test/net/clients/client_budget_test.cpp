@@ -164,6 +164,18 @@ TEST_CASE_FIXTURE(SmallBudget, "short responses pass a waiting large one, and do
   CHECK(client.account->try_reserve(MemoryUse::response, 8 * mib, large));
 }
 
+TEST_CASE_FIXTURE(SmallBudget, "unsent short responses delay a large one only beyond their line") {
+  Client& client = connect("alice");
+  client.hold(MemoryUse::response, 52 * mib);  // The line is at 52.5 MiB.
+  Turn first;
+  REQUIRE(!client.account->try_reserve(MemoryUse::response, mib, first));
+  const Charge short_ones = client.account->count_short_responses(52 * mib);
+  const Charge large = client.account->try_reserve(MemoryUse::response, mib, first);
+  CHECK(large);
+  first.reset();
+  CHECK(!client.reserve(MemoryUse::response, mib));
+}
+
 TEST_CASE_FIXTURE(SmallBudget, "a request that has left or no longer asks delays nobody") {
   for (int i = 0; i < 15; ++i) {
     REQUIRE(connect("alice").take(Resource::memory, 7 * mib / 2));

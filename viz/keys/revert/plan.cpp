@@ -300,8 +300,7 @@ std::string_view caveat_for(const std::string& key) {
   const std::string resource = resource_prefix(key);
   if (resource.ends_with("/cronjobs/")) {
     return "A CronJob returns with its old status, so it may at once repeat a run that has "
-           "finished "
-           "since then.";
+           "finished since then.";
   }
   if (resource.ends_with("/services/") && contains(key, "/specs/")) {
     return "A Service returns with its old cluster IP and node ports, even if another Service has "
@@ -327,10 +326,9 @@ void add_procedure(Plan& plan) {
     }
     plan.notes.insert(
         "WARNING: Pause Kubernetes first, or it may delete or replace these objects again. Scale "
-        "down their "
-        "operators, and stop kube-controller-manager on every control-plane node (on k3s, restart "
-        "with --disable-controller-manager). After the revert, start both again at once, because "
-        "no Pod is replaced meanwhile.");
+        "down their operators, and stop kube-controller-manager on every control-plane node (on "
+        "k3s, restart with --disable-controller-manager). After the revert, start both again at "
+        "once, because no Pod is replaced meanwhile.");
     if (const std::string_view caveat = caveat_for(step.key); step.past && !caveat.empty()) {
       plan.notes.emplace(caveat);
     }
