@@ -301,6 +301,7 @@ def two_repairs_wait(cluster):
     without_state.file("state.db").unlink()
     overwrite(without_log.file("raft.db"))
     cluster.boot()
+    wait_until("the second damage", lambda: "repairs itself once" in without_log.last_log(), 30)
     return Advice(without_state)
 
 

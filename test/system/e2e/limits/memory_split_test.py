@@ -114,32 +114,13 @@ def test_a_store_beyond_its_own_quota_starts():
 
 
 @pytest.mark.skipif(not os.environ.get("GRAFTD_BEFORE"), reason="needs GRAFTD_BEFORE")
-class TestUpgrade:
-    @staticmethod
-    def stop_and_upgrade(node):
-        assert node.terminate() == 0
-        node.program = graftd()
-
-    def test_a_store_above_the_new_share_needs_the_advised_client_memory(self):
-        with start_cluster(3, "-strict-quota", program=os.environ["GRAFTD_BEFORE"]) as cluster:
-            fill(cluster.wait_leader(), 97)
-            quota = cluster.wait_leader().status()["memory_quota_bytes"]
-            for node, other in zip(cluster.nodes, cluster.nodes[1:] + cluster.nodes[:1]):
-                self.stop_and_upgrade(node)
-                advice = refusal_of(node)
-                assert_accepts_writes(other, quota)
-                node.start(advice[2])
-                cluster.wait_caught_up()
-                assert_accepts_writes(node, quota)
-
-    def test_a_store_that_reaches_the_new_quota_does_not_stop_the_upgrade(self):
-        with start_cluster(3, "-strict-quota", program=os.environ["GRAFTD_BEFORE"]) as cluster:
-            old_quota = cluster.wait_leader().status()["memory_quota_bytes"]
-            for node in cluster.nodes:
-                self.stop_and_upgrade(node)
-                node.start()
-                cluster.wait_caught_up()
-                wait_until("the new quota", lambda node=node: node.status()["memory_quota_bytes"] < old_quota)
-                fill(node, 100)
-                assert node.client("del", "-prefix", "k/1").returncode == 0
-            assert all(node.alive() for node in cluster.nodes)
+def test_a_store_that_fills_its_memory_quota_keeps_it_in_an_upgrade():
+    with start_cluster(3, "-strict-quota", program=os.environ["GRAFTD_BEFORE"]) as cluster:
+        fill(cluster.wait_leader(), 97)
+        quota = cluster.wait_leader().status()["memory_quota_bytes"]
+        for node in cluster.nodes:
+            assert node.terminate() == 0
+            node.program = graftd()
+            node.start()
+            cluster.wait_caught_up()
+            assert_accepts_writes(node, quota)
