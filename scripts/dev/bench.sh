@@ -3,7 +3,7 @@
 # during which the machine should be idle. Unless GRAFTD names a binary, first installs missing
 # packages and builds the release preset.
 # Usage: scripts/dev/bench.sh [--only NAME[,NAME]] [--tls on|off|both] [--rounds N] [--seconds N]
-#   [--steady-seconds N] [--idle-seconds N] [--size SIZE] [--before PATH]
+#   [--steady-seconds N] [--idle-seconds N] [--size SIZE] [--memory-limit SIZE] [--before PATH]
 #   --help describes the options.
 set -eu
 repository=$(cd "$(dirname "$0")/../.." && pwd)

@@ -4,18 +4,22 @@ import concurrent.futures
 import contextlib
 import os
 import resource
+import signal
 import sys
 import time
 
 from harness import tls_context
 from harness.grpc_client import GrpcConnection, GrpcError, header_revision
 from harness.objects import MIB
+from harness.slow_clients import slow_clients
 from harness.wire import PUT, RANGE, TXN, WATCH, field, parse_fields, prefix_range
 
-MEMORY_LIMIT = 512 * MIB
-LIMIT_TEXT = f"under {MEMORY_LIMIT // MIB} MiB"
 WATCHERS_MAX = 16_384
 WATCHERS_PER_CHECK = 512
+MEMORY_PER_STEP_OF_WRITERS = 16 * MIB  # Each check adds one writer for this much of the memory limit.
+BURSTS_PER_CHECK = 10
+BURST_VALUE_BYTES = 10_000
+SLOW_READERS = SLOW_UPLOADERS = 5
 CHECK_INTERVAL_S = 20  # A watcher reads only during a check, and must answer a PING within a minute.
 CONCURRENT_HANDSHAKES = 8
 OPEN_FILES = 20_000
@@ -30,10 +34,12 @@ IDLE_KEYS = 300_000
 SMALL_KEY_VALUE_BYTES = 100
 BATCH = 100
 
+COMPACT = "/etcdserverpb.KV/Compact"
 # Field numbers of etcd's rpc.proto.
 KEY, VALUE = 1, 2
 RANGE_REVISION, RANGE_KVS = 4, 2
 TXN_SUCCESS, OPERATION_PUT = 2, 2
+COMPACT_REVISION = 1
 WATCH_CREATE, WATCH_CANCELED, WATCH_EVENTS = 1, 4, 11
 WATCHED_KEY = field(KEY, b"/watched")
 
@@ -59,19 +65,30 @@ class Watcher:
         response = parse_fields(next(self.responses, b""))
         if not response or WATCH_CANCELED in response:
             raise GrpcError("the server ended a watch")
-        self.connection.socket.sendall(self.connection.output)  # This answers any PING.
-        self.connection.output.clear()
+        self.connection.flush()  # This answers any PING.
         return response
 
 
-def count_watchers(cluster):
-    """Adds TLS connections with one watch each, and returns the largest number that all received one event."""
+def grpc_tls(cluster):
+    tls = tls_context(cluster.certificates)
+    tls.set_alpn_protocols(["h2"])
+    return tls
+
+
+def limit_text(run):
+    return f"under {run.options.memory_limit // MIB:,} MiB"
+
+
+def count_watchers(cluster, step=WATCHERS_PER_CHECK, act=lambda connections: None):
+    """Adds TLS connections with one watch each, `step` at a time, and returns the largest number that passed a check.
+
+    In a check, `act` gets all connections and must not fail, and then every watch must receive an event.
+    """
     _, files_max = resource.getrlimit(resource.RLIMIT_NOFILE)
     assert files_max >= OPEN_FILES, f"the hard limit on open files is {files_max}; raise it to {OPEN_FILES}"
     resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
     port = cluster.leader().http_port
-    tls = tls_context(cluster.certificates)
-    tls.set_alpn_protocols(["h2"])
+    tls = grpc_tls(cluster)
     opened = []
     served = 0
     with contextlib.ExitStack() as stack, until_failure():
@@ -82,12 +99,13 @@ def count_watchers(cluster):
 
         is_accepting = True
         while is_accepting and served < WATCHERS_MAX:
-            count = min(WATCHERS_PER_CHECK, WATCHERS_MAX - served)
+            count = min(step, WATCHERS_MAX - served)
             is_accepting = False
             with until_failure(), concurrent.futures.ThreadPoolExecutor(CONCURRENT_HANDSHAKES) as pool:
                 list(pool.map(add_watcher, [time.monotonic() + CHECK_INTERVAL_S] * count))
                 is_accepting = True
             assert opened, "the member accepted no watcher"
+            act([watcher.connection for watcher in opened])
             opened[0].connection.call(PUT, WATCHED_KEY)
             for watcher in opened:
                 assert WATCH_EVENTS in watcher.next_response(), "a watch response has no event"
@@ -96,7 +114,36 @@ def count_watchers(cluster):
 
 
 def watchers(run):
-    yield f"idle watchers {LIMIT_TEXT}", count_watchers(run.cluster)
+    yield f"idle watchers {limit_text(run)}", count_watchers(run.cluster)
+
+
+def write_at_once(member, writing):
+    """Puts a value on each connection, and compacts the history. Raises GrpcError if the member refuses a put.
+
+    The member is stopped while the requests are sent, so that the speed of this program does not spread them out.
+    """
+    value = field(VALUE, os.urandom(BURST_VALUE_BYTES))
+    streams = [connection.start(PUT, field(KEY, b"/written/%d" % number) + value)
+               for number, connection in enumerate(writing)]
+    member.process.send_signal(signal.SIGSTOP)
+    try:
+        for connection in writing:
+            connection.flush()
+    finally:
+        member.process.send_signal(signal.SIGCONT)
+    responses = [b"".join(connection.messages(stream)) for connection, stream in zip(writing, streams)]
+    writing[0].call(COMPACT, field(COMPACT_REVISION, header_revision(parse_fields(responses[0]))))
+
+
+def writers(run):
+    member = run.cluster.leader()
+    with slow_clients(member.http_port, SLOW_READERS, SLOW_UPLOADERS, grpc_tls(run.cluster)) as check_slow_clients:
+        def act(writing):
+            for _ in range(BURSTS_PER_CHECK):
+                write_at_once(member, writing)
+            check_slow_clients()
+        count = count_watchers(run.cluster, run.options.memory_limit // MEMORY_PER_STEP_OF_WRITERS, act)
+    yield f"watchers that all put {BURST_VALUE_BYTES // 1000} KB at once {limit_text(run)}", count
 
 
 def connections(run):
@@ -119,7 +166,7 @@ def versions(run):
             for transaction in transactions:
                 connection.call(TXN, transaction)
                 stored += BATCH
-    yield f"versions of {VERSION_BYTES} bytes {LIMIT_TEXT}, up to {VERSIONS_MAX:,}", stored
+    yield f"versions of {VERSION_BYTES} bytes {limit_text(run)}, up to {VERSIONS_MAX:,}", stored
 
 
 def old_list(run):

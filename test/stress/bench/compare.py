@@ -2,7 +2,7 @@
 
 GRAFTD names the graftd binary (default: the release build), and ETCD the etcd binary (default: etcd).
 The data directories are created in TMPDIR. Each result is also printed to standard error as soon as it
-is known. The exit code is 1 if a request failed, an event was missing or a leader changed.
+is known. The exit code is 1 if a request failed, an event was missing or a leader changed unexpectedly.
 """
 
 import argparse
@@ -94,8 +94,8 @@ class Comparison:
         run = workloads.Run(cluster, os.path.join(self.directory, "load"), self.options)
         try:
             with cluster:
-                if scenario.memory_limit:
-                    cluster.limit_memory(scenario.memory_limit)
+                if scenario.limits_memory:
+                    cluster.limit_memory(self.options.memory_limit)
                 cluster.start().settle()
                 term = cluster.term()
                 for name in names:
@@ -103,7 +103,7 @@ class Comparison:
                         print(f"{system}, TLS {tls}: {measurement}: {format_result(result)}", file=sys.stderr)
                         self.results[measurement][tls, system].append(result)
                 # A single member has no rival, and may have been killed at its memory limit.
-                if scenario.members > 1 and cluster.term() != term:
+                if scenario.members > 1 and not scenario.fails_leader and cluster.term() != term:
                     run.problems.append("there was an election")
         except (AssertionError, GrpcError, OSError, subprocess.SubprocessError, ZeroDivisionError) as error:
             run.problems.append(f"aborted: {error}")
@@ -157,6 +157,8 @@ def parse_options():
                         help="duration of the workload idle, for each system (default: %(default)s)")
     parser.add_argument("--size", type=parse_size, default="1GiB",
                         help="total size of the values that the loads write (default: %(default)s)")
+    parser.add_argument("--memory-limit", type=parse_size, default="512MiB", metavar="SIZE",
+                        help="the member's memory in watchers, writers and versions (default: %(default)s)")
     parser.add_argument("--before", metavar="PATH", help="also measure this graftd binary, and compare with it")
     return parser.parse_args()
 

@@ -7,7 +7,9 @@ import dataclasses
 import functools
 import json
 import os
+import signal
 import subprocess
+import threading
 import time
 
 from stress.bench import capacity, cpu
@@ -17,6 +19,8 @@ from harness.objects import GIB, MIB
 
 SMALL_VALUE_BYTES = 256
 BATCH = 50
+WARM_UP_WRITES = 1000
+LEADER_FAILS_AFTER_S, FAILOVER_LOAD_S = 1, 6
 DISTANCE_MS = 20
 CLOUD_FSYNC_MS, SLOW_FSYNC_MS, VERY_SLOW_FSYNC_MS = 2, 10, 20
 HISTORY_CHANGES_PER_GIB = 300_000
@@ -53,6 +57,9 @@ class Run:
 
 
 def watch_delay(run):
+    # The log of a new cluster is still growing, which makes each of its first few hundred fsyncs slower.
+    run.load("create", objects=WARM_UP_WRITES, value_bytes=SMALL_VALUE_BYTES, clients=1)
+    run.cluster.settle()
     report = run.load("watch-delay", connections=3, rate=7, value_bytes=SMALL_VALUE_BYTES)
     yield "watch delay on a follower at 7 writes/s, p50 (ms)", report["p50"]
 
@@ -155,6 +162,17 @@ def cloud_disk_writes(run):
     yield "cloud disk and 300 writes/s of 1 to 20 KiB: put, p99 (ms)", paced_puts(run, rate=300)["p99"]
 
 
+def failover(run, how, label):
+    """Sends the signal `how` to the leader while a client writes through a follower."""
+    leader, follower = run.cluster.leader(), run.cluster.followers()[0]
+    failure = threading.Timer(LEADER_FAILS_AFTER_S, leader.process.send_signal, [how])
+    failure.start()
+    report = run.load("write-gaps", [follower], connections=1, rate=200, value_bytes=SMALL_VALUE_BYTES,
+                      duration=f"{FAILOVER_LOAD_S}s")
+    failure.join()
+    yield f"time without writes after the leader is {label} (ms)", report["max"]
+
+
 def fill(run, label, **flags):
     """Creates --size of objects, and yields the rate and the bytes that a member writes for them."""
     before = run.cluster.written_bytes()
@@ -230,7 +248,8 @@ class Scenario:
     distance_ms: int = 0
     variables: dict = dataclasses.field(default_factory=dict)
     members: int = 3
-    memory_limit: int = 0  # In bytes, for all members together.
+    limits_memory: bool = False  # Whether --memory-limit applies, to all members together.
+    fails_leader: bool = False  # Otherwise, an election is reported as a problem.
     tls: str = ""  # The only TLS mode of the scenario, which overrides --tls.
 
 
@@ -253,6 +272,10 @@ SCENARIOS = [
     Scenario({"slow-disk-reads": slow_disk_reads}, variables=EIGHT_CORES, tls="none", fsync_ms=SLOW_FSYNC_MS),
     Scenario({"slow-disk-writes": slow_disk_writes}, variables=EIGHT_CORES, tls="none", fsync_ms=VERY_SLOW_FSYNC_MS),
     Scenario({"cloud-disk-writes": cloud_disk_writes}, variables=EIGHT_CORES, tls="none", fsync_ms=CLOUD_FSYNC_MS),
+    Scenario({"leader-killed": functools.partial(failover, how=signal.SIGKILL, label="killed")},
+             tls="none", fails_leader=True),
+    Scenario({"leader-frozen": functools.partial(failover, how=signal.SIGSTOP, label="frozen")},
+             tls="none", fails_leader=True),
     Scenario({"batched-load": batched_load}, is_repeated=False),
     Scenario({"cloud-disk": functools.partial(batched_load, disk=" on a cloud disk")},
              is_repeated=False, fsync_ms=CLOUD_FSYNC_MS),
@@ -262,11 +285,10 @@ DEFAULT_NAMES = [name for scenario in SCENARIOS for name in scenario.workloads]
 
 # These run only on request, because they need privileges, gigabytes of memory or hours.
 SCENARIOS += [
-    Scenario({"watchers": capacity.watchers}, is_repeated=False, members=1, tls="mutual",
-             memory_limit=capacity.MEMORY_LIMIT),
+    Scenario({"watchers": capacity.watchers}, is_repeated=False, members=1, tls="mutual", limits_memory=True),
+    Scenario({"writers": capacity.writers}, is_repeated=False, members=1, tls="mutual", limits_memory=True),
     Scenario({"connections": capacity.connections}, is_repeated=False, members=1, tls="mutual"),
-    Scenario({"versions": capacity.versions}, is_repeated=False, members=1, tls="none",
-             memory_limit=capacity.MEMORY_LIMIT),
+    Scenario({"versions": capacity.versions}, is_repeated=False, members=1, tls="none", limits_memory=True),
     Scenario({"old-list": capacity.old_list}, is_repeated=False, members=1, tls="none"),
     Scenario({"idle": capacity.idle}, is_repeated=False, members=1, tls="none"),
     Scenario({"many-keys": many_keys}, is_repeated=False, tls="none"),

@@ -32,7 +32,7 @@ var workloads = map[string]func() report{
 	"put": put, "get": get, "create": create, "update": update, "steady": steady,
 	"watch-delay": watchDelay, "fan-out": fanOut, "resume": resume, "list": list,
 	"batched-get": batchedGet, "paced-put": pacedPut, "get-beside-puts": getBesidePuts,
-	"keep-alive-beside-puts": keepAliveBesidePuts,
+	"keep-alive-beside-puts": keepAliveBesidePuts, "write-gaps": writeGaps,
 }
 
 var connections []*connection

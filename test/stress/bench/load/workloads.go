@@ -156,6 +156,28 @@ func pacedPut() report {
 	return writes.report(start)
 }
 
+// writeGaps writes at -rate, and reports the times between successive acknowledgments. A put may fail,
+// because the leader does, but the writes must have resumed by the last second.
+func writeGaps() report {
+	var gaps recorder
+	var acknowledging sync.Mutex
+	start := now()
+	last := start
+	openLoop(*rate, func(int, time.Duration) {
+		if connections[0].call(putMethod, putRequest(randomKey(), objectValue()), nil) == nil {
+			acknowledging.Lock()
+			defer acknowledging.Unlock()
+			previous := last
+			last = now()
+			gaps.add(last - previous)
+		}
+	})
+	if last < start+*duration-time.Second {
+		succeeded(errors.New("the writes did not resume"))
+	}
+	return gaps.report(start)
+}
+
 // besidePuts repeats a request during pacedPut. The random pauses keep it out of step with the fsyncs.
 func besidePuts(request func()) report {
 	const pauseMax = 10 * time.Millisecond
