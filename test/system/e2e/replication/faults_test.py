@@ -120,12 +120,13 @@ class FullDisk(unittest.TestCase):
                 self.assertEqual(node.put(f"k{number}", "x" * 300_000).status, 200)
             while node.status()["snapshot_index"] < 28:  # The size at which a save begins is random.
                 self.assertEqual(node.put("filler", "x" * 300_000).status, 200)
+            node.kill()  # A save that is in progress would take the space that is left below.
             disk.fill(1_000_000)
-            for stop in (node.kill, node.terminate):
-                stop()
+            for _ in ("after a crash", "after a shutdown"):
                 node.start("-disk-reserve", "4000000")
                 cluster.wait_leader()
                 self.assertEqual(node.get("k29").status, 200)
+                node.terminate()
 
     def test_D6_a_single_node_with_a_full_disk_rejects_writes_and_serves_reads(self):
         with Cluster(1) as cluster, SmallDisk(cluster.nodes[0].directory) as disk:
