@@ -33,7 +33,9 @@ include(cmake/module_targets.cmake)
 include(cmake/ui.cmake)
 
 add_library(graftd_main OBJECT cmd/main.cpp)
-if(NOT GRAFTD_SANITIZE)
+if(JEMALLOC_LIBRARY AND NOT GRAFTD_SANITIZE) # Sanitizers have their own allocator.
+  set(graftd_uses_jemalloc ON)
+  target_compile_definitions(graftd_unit_cli PRIVATE GRAFTD_JEMALLOC) # For `graftd version`.
   target_sources(graftd_main PRIVATE cmd/faketime_support.cpp)
 endif()
 target_link_libraries(graftd_main PRIVATE graftd_settings graftd_cmd)
@@ -44,8 +46,8 @@ target_compile_options(graftd_main PRIVATE ${graftd_cold_options})
 function(graftd_link name)
   # The linker keeps the first copy of an inline function, which must be an optimized one.
   add_executable(${name} ${graftd_hot_objects} $<TARGET_OBJECTS:graftd_main>)
-  if(NOT GRAFTD_SANITIZE)
-    # jemalloc replaces malloc and operator new (store/heap.hpp). Sanitizers have their own allocator.
+  if(graftd_uses_jemalloc)
+    # jemalloc replaces malloc and operator new (store/heap.hpp).
     target_link_libraries(${name} PRIVATE ${JEMALLOC_LIBRARY})
     target_link_options(${name} PRIVATE -Wl,--undefined=mallctl,--wrap=clock_gettime,--wrap=pthread_cond_init)
   endif()
@@ -59,8 +61,10 @@ endfunction()
 graftd_link(graftd)
 
 # The program of the self-contained tarball (scripts/dev/release.sh); see cmake/libraries.cmake.
-graftd_link(graftd-static)
-set_target_properties(graftd-static PROPERTIES EXCLUDE_FROM_ALL ON GRAFTD_STATIC ON)
+if(GRAFTD_PORTABLE)
+  graftd_link(graftd-static)
+  set_target_properties(graftd-static PROPERTIES EXCLUDE_FROM_ALL ON GRAFTD_STATIC ON)
+endif()
 
 enable_testing()
 add_subdirectory(test)

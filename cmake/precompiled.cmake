@@ -13,7 +13,7 @@
 set(graftd_headers_std
     <algorithm> <array> <chrono> <compare> <cstdint> <deque> <filesystem> <functional> <map> <memory>
     <optional> <set> <span> <sstream> <string> <string_view> <utility> <variant> <vector>)
-set(graftd_headers_json ${graftd_headers_std} <boost/json.hpp> <fmt/core.h>)
+set(graftd_headers_json ${graftd_headers_std} <boost/json.hpp> <fmt/format.h>)
 set(graftd_headers_asio ${graftd_headers_json} <boost/asio/io_context.hpp> <boost/asio/ip/tcp.hpp>
                         <boost/asio/post.hpp> <boost/asio/steady_timer.hpp>)
 
@@ -30,7 +30,7 @@ function(graftd_precompile target set)
     target_link_libraries(${pch} PRIVATE graftd_settings)
     target_precompile_headers(${pch} PRIVATE ${graftd_headers_${set}})
     if(NOT set STREQUAL "std")
-      target_link_libraries(${pch} PRIVATE graftd_asio Boost::json)
+      target_link_libraries(${pch} PRIVATE graftd_asio Boost::json graftd_fmt)
     endif()
     if(ARGN STREQUAL "TEST")
       target_link_libraries(${pch} PRIVATE graftd_test_settings)

@@ -1,6 +1,9 @@
 # Generates the protobuf messages of the etcd API and of etcd's files with protoc. The generated code
 # is compiled without graftd's warning options.
-find_package(Protobuf REQUIRED)
+find_package(Protobuf CONFIG QUIET) # Only protobuf's own package links Abseil, but Debian lacks it.
+if(NOT Protobuf_FOUND)
+  find_package(Protobuf REQUIRED)
+endif()
 
 set(messages ${PROJECT_BINARY_DIR}/messages)
 file(MAKE_DIRECTORY ${messages})

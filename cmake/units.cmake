@@ -45,17 +45,16 @@ graftd_unit(cli asio COLD cmd/cli cmd/help cmd/cert cmd/chaos)
 graftd_unit(startup asio COLD cmd/node/options cmd/node/preflight cmd/node/cluster cmd/etcd cmd/restore)
 graftd_unit(commands asio COLD cmd)
 
-# These units are never merged into one file, because the simulator or the mutation tests
-# (test/simulation/mutants) replace individual object files in them.
+# The mutation tests (test/simulation/mutants) replace individual object files in these units, which
+# are therefore not merged into one file.
 option(GRAFTD_MUTANTS "Build the libraries that the mutation tests need" OFF)
-set(graftd_not_unity files)
 if(GRAFTD_MUTANTS)
-  list(APPEND graftd_not_unity state_machine raft replica formation storage)
+  set(graftd_not_unity state_machine raft replica formation files storage)
 endif()
 
 # These files are compiled alone and without precompiled headers, because of the headers that they
-# include.
-set(graftd_separate_sources "^(core/hash/digest|net/sockets/tcp_counters)\\.cpp$")
+# include. The simulator replaces the object file of store/failed_write.cpp.
+set(graftd_separate_sources "^(core/hash/digest|net/sockets/tcp_counters|store/failed_write)\\.cpp$")
 
 set(graftd_cold_options $<$<CONFIG:RelWithDebInfo>:-Og> $<$<CONFIG:RelWithDebInfo>:-g0>)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")

@@ -2,7 +2,7 @@
 
 #include "store/file.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <arpa/inet.h>
 #include <cerrno>

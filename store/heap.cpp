@@ -1,12 +1,15 @@
 #include "store/heap.hpp"
 
 #include <cstddef>
-#include <jemalloc/jemalloc.h>
 #include <pthread.h>
 #include <sys/resource.h>
 
-// Null in programs that are not linked with jemalloc.
-#pragma weak mallctl
+// See jemalloc(3). The address is null in programs that are not linked with jemalloc.
+extern "C" [[gnu::weak]] int mallctl(const char* name,
+                                     void* old_value,
+                                     std::size_t* old_size,
+                                     void* new_value,
+                                     std::size_t new_size);
 
 // The options that jemalloc reads when the program starts; see jemalloc(3).
 //  * narenas, oversize_threshold, lg_extent_max_active_fit: memory that one thread has freed is
@@ -16,7 +19,7 @@
 #define GRAFTD_HEAP_OPTIONS                                     \
   "narenas:1,oversize_threshold:0,lg_extent_max_active_fit:32," \
   "dirty_decay_ms:1000,muzzy_decay_ms:0,thp:never"
-// NOLINTNEXTLINE(*-avoid-non-const-global-variables): jemalloc declares it.
+// NOLINTNEXTLINE(*-avoid-non-const-global-variables): jemalloc(3) gives it this type.
 [[gnu::used]] const char* malloc_conf = GRAFTD_HEAP_OPTIONS;
 
 namespace graftd::store {

@@ -8,8 +8,8 @@
 //
 // The graftd program is linked with jemalloc, which returns free pages to the operating system from
 // a background thread. glibc's malloc can do that only in one call of malloc_trim(), during which
-// no thread can allocate. Programs without jemalloc, such as the unit tests and sanitizer builds,
-// can use this header too: they get no statistics, and the settings have no effect.
+// no thread can allocate. Programs without jemalloc, such as the unit tests, sanitizer builds and
+// builds on a system that lacks it, get no statistics, and the settings have no effect.
 //
 // Only the options and controls that jemalloc(3) documents are used, and no extent hooks: jemalloc
 // 5.3 can deadlock with any custom hook when a new thread begins by freeing a large block.

@@ -2,7 +2,7 @@
 
 #include "store/data_directory.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <array>
 #include <cerrno>

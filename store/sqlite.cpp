@@ -2,7 +2,7 @@
 
 #include "core/base/ensure.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <sqlite3.h>
 
 #include <cerrno>

@@ -147,7 +147,7 @@ if(GRAFTD_MUTANTS)
     COMMAND
       ${CMAKE_CURRENT_SOURCE_DIR}/simulation/mutants/run.sh ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_BINARY_DIR}/mutants
       ${CMAKE_CXX_COMPILER} "$<JOIN:$<TARGET_OBJECTS:graftd_scenarios>,:>"
-      "$<JOIN:$<TARGET_OBJECTS:graftd_sim>,:>" "${linker}:-Wl,--start-group:$<JOIN:${libraries},:>:-Wl,--end-group:$<TARGET_FILE:graftd_fmt>:-lboost_json:-lsqlite3:-lcrypto:-lcrypt:-lz")
+      "$<JOIN:$<TARGET_OBJECTS:graftd_sim>,:>" "${linker}:-Wl,--start-group:$<JOIN:${libraries},:>:-Wl,--end-group:-lfmt:-lboost_json:-lsqlite3:-lcrypto:-lcrypt:-lz")
   set(tests "$<JOIN:$<TARGET_OBJECTS:scenarios_test>,:>:$<TARGET_OBJECTS:graftd_test_main>")
   # The simulator is not run on mutants that a scenario has already caught.
   set_tests_properties(mutants PROPERTIES LABELS mutants PROCESSORS 2 TIMEOUT 3600

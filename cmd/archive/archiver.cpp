@@ -12,7 +12,7 @@
 #include "store/archive/follower.hpp"
 #include "store/archive/state.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <deque>

@@ -6,7 +6,7 @@
 #include "store/archive/verify.hpp"
 #include "store/etcd/snapshot_file.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

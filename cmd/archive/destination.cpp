@@ -5,7 +5,7 @@
 #include "core/time/time_format.hpp"
 #include "net/loop/clock.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 

@@ -4,6 +4,7 @@
 #include "net/encoding/json_value.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <set>

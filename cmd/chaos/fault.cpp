@@ -2,7 +2,7 @@
 
 #include "core/base/overloaded.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <arpa/inet.h>

@@ -2,7 +2,7 @@
 
 #include "cmd/cli/terminal/quoting.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 namespace graftd::chaos {
 

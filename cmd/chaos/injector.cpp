@@ -4,7 +4,7 @@
 #include "cmd/chaos/status.hpp"
 #include "cmd/chaos/tool_errors.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 

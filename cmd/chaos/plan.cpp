@@ -1,6 +1,6 @@
 #include "cmd/chaos/plan.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 

@@ -6,6 +6,7 @@
 #include "cmd/cli/parsing/usage_error.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <arpa/inet.h>

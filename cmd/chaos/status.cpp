@@ -5,7 +5,7 @@
 #include "cmd/chaos/tool_errors.hpp"
 
 #include <boost/json.hpp>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 

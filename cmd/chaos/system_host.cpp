@@ -5,7 +5,7 @@
 #include "cmd/cli/system/system_info.hpp"
 #include "cmd/cli/terminal/streams.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <arpa/inet.h>

@@ -1,6 +1,6 @@
 #include "cmd/chaos/tool_errors.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <array>

@@ -6,7 +6,7 @@
 #include "cmd/client/subcommands.hpp"
 #include "core/time/duration.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <iostream>
 #include <utility>

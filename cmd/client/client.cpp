@@ -10,7 +10,7 @@
 #include "net/encoding/url_userinfo.hpp"
 #include "net/http/served_by_header.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <chrono>

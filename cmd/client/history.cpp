@@ -10,7 +10,7 @@
 #include "viz/keys/values/value.hpp"
 
 #include <boost/json.hpp>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <ostream>

@@ -10,7 +10,7 @@
 #include "net/http/served_by_header.hpp"
 
 #include <boost/json.hpp>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <map>

@@ -7,7 +7,7 @@
 #include "net/encoding/base64.hpp"
 #include "net/http/message.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <array>

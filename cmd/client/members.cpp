@@ -6,7 +6,7 @@
 #include "net/http/message.hpp"
 
 #include <boost/json.hpp>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <sstream>
 

@@ -6,7 +6,7 @@
 #include "cmd/client/subcommands.hpp"
 #include "net/encoding/url_userinfo.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <initializer_list>

@@ -9,7 +9,7 @@
 #include "viz/keys/values/value.hpp"
 
 #include <boost/json.hpp>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <functional>
 #include <iostream>

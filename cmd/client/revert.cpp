@@ -11,7 +11,7 @@
 #include "viz/keys/archive/reader.hpp"
 
 #include <boost/json.hpp>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <istream>

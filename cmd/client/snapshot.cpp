@@ -11,7 +11,7 @@
 #include "store/input_file.hpp"
 #include "store/private_file.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <ostream>

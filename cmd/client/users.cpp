@@ -5,7 +5,7 @@
 #include "core/time/duration.hpp"
 
 #include <boost/json.hpp>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <span>
 #include <sstream>

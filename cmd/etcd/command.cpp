@@ -9,7 +9,7 @@
 #include "cmd/subcommands.hpp"
 #include "net/service/etcd_version.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <exception>

@@ -2,7 +2,7 @@
 
 #include "cmd/cli/parsing/usage_error.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <cerrno>
 #include <fstream>

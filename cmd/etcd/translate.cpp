@@ -15,7 +15,7 @@
 #include "store/data_directory.hpp"
 #include "store/etcd/raft_state.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <chrono>

@@ -7,7 +7,7 @@
 #include "cmd/help/version.hpp"
 #include "cmd/subcommands.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <ostream>
 

@@ -2,7 +2,7 @@
 
 #include "cmd/cli/parsing/command.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 

@@ -4,7 +4,7 @@
 #include "cmd/cli/parsing/help_text.hpp"
 #include "core/time/time_format.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <cstdlib>

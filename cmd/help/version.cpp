@@ -3,7 +3,7 @@
 #include <CLI/Version.hpp>
 #include <boost/json.hpp>
 #include <boost/version.hpp>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <openssl/crypto.h>
 #include <spdlog/version.h>
 #include <sqlite3.h>
@@ -13,10 +13,13 @@
 #include <crypt.h>
 #include <dlfcn.h>
 #include <google/protobuf/stubs/common.h>
-#include <jemalloc/jemalloc.h>
 #include <nghttp2/nghttp2.h>
 #include <vector>
 #include <yaml-cpp/node/parse.h>
+
+#ifdef GRAFTD_JEMALLOC
+#include <jemalloc/jemalloc.h>
+#endif
 
 namespace graftd::help {
 namespace {
@@ -57,13 +60,13 @@ std::vector<Library> linked_libraries() {
        decode_version(GOOGLE_PROTOBUF_VERSION, 1'000'000, 1'000),
        linkage_of(&google::protobuf::ShutdownProtobufLibrary)},
       {"yaml-cpp", GRAFTD_YAML_CPP_VERSION, linkage_of(&YAML::LoadFile)},
-      {"Boost", decode_version(BOOST_VERSION, 100'000, 100)},
+      {"Boost", decode_version(BOOST_VERSION, 100'000, 100), linkage_of(&boost::json::to_string)},
       {"CLI11", CLI11_VERSION},
-      {"fmt", decode_version(FMT_VERSION, 10'000, 100)},
+      {"fmt", decode_version(FMT_VERSION, 10'000, 100), linkage_of(&fmt::report_system_error)},
       {"libxcrypt", XCRYPT_VERSION_STR, linkage_of(&crypt_rn)},
       {"spdlog", decode_version(SPDLOG_VERSION, 10'000, 100)},
       {"xxHash", decode_version(XXH_VERSION_NUMBER, 10'000, 100)}};
-#ifndef GRAFTD_SANITIZED
+#ifdef GRAFTD_JEMALLOC
   libraries.push_back(
       {"jemalloc",
        fmt::format(

@@ -7,7 +7,7 @@
 #include "core/time/duration.hpp"
 #include "net/loop/clock.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <chrono>

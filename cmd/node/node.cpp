@@ -18,7 +18,7 @@
 #include "store/heap.hpp"
 #include "store/state/earlier_layout.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <chrono>
 #include <csignal>

@@ -23,7 +23,7 @@
 
 #include <boost/algorithm/string/replace.hpp>
 #include <boost/json.hpp>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <cerrno>

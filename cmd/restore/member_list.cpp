@@ -4,7 +4,7 @@
 #include "cmd/cli/parsing/usage_error.hpp"
 #include "cmd/node/options/options.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <map>

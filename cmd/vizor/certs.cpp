@@ -6,7 +6,7 @@
 #include "net/auth/password_hash.hpp"
 #include "net/tls/certificates.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <filesystem>
 

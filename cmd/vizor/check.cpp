@@ -4,7 +4,7 @@
 #include "net/encoding/json_text.hpp"
 #include "viz/raft/check/check_files.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <cerrno>
 #include <chrono>

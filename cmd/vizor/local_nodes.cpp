@@ -8,7 +8,7 @@
 #include "core/text/host_port.hpp"
 #include "net/encoding/url_userinfo.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <charconv>

@@ -5,7 +5,7 @@
 #include "viz/raft/lessons/replay.hpp"
 
 #include <boost/json/serialize.hpp>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <csignal>
 #include <cstdio>

@@ -4,7 +4,7 @@
 #include "net/auth/password_hash.hpp"
 #include "viz/server/tokens.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <cerrno>
 #include <cstdio>

@@ -4,7 +4,7 @@
 #include "cmd/cli/parsing/flag_values.hpp"
 #include "core/base/ensure.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <exception>
 #include <sstream>

@@ -18,7 +18,7 @@
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/signal_set.hpp>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <charconv>
@@ -334,8 +334,7 @@ int serve(const ServeConfig& config) {
       server.stop(stop_grace, [&] { loop.stop(); });
     }
   });
-  const bool on_all_interfaces = options.host == "0.0.0.0" || options.host == "::";
-  const HostPort ui_address{on_all_interfaces ? "127.0.0.1" : options.host, server.port()};
+  const HostPort ui_address = server.local_address();
   const char* scheme = options.certificates ? "https://" : "http://";
   std::cout << "vizor: the web UI is at " << scheme << to_string(ui_address) << "/, events go to "
             << scheme << to_string(HostPort{options.host, server.port()}) << std::endl;

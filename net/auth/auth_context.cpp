@@ -4,7 +4,7 @@
 #include "net/auth/audit_text.hpp"
 #include "net/auth/submission.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <utility>
 

@@ -3,7 +3,7 @@
 #include "core/text/ascii.hpp"
 #include "core/text/json_writer.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

@@ -3,7 +3,7 @@
 #include "net/auth/auth_edits.hpp"
 #include "net/auth/password_hash.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

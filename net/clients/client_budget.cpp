@@ -4,7 +4,7 @@
 #include "core/text/json_writer.hpp"
 #include "net/clients/request_cost.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <arpa/inet.h>

@@ -13,14 +13,16 @@ namespace {
 namespace json = boost::json;
 
 // Boost.JSON reports invalid UTF-8 as a general syntax error.
-bool may_be_utf8_error(const json::error_code& error) { return error == json::error::syntax; }
+bool may_be_utf8_error(const boost::system::error_code& error) {
+  return error == json::error::syntax;
+}
 
 }  // namespace
 
 std::optional<json::value> parse_json(std::string_view text, const json::storage_ptr& storage) {
   json::parse_options options;
   options.max_depth = json_depth_max;
-  json::error_code error;
+  boost::system::error_code error;
   json::value value = json::parse({text.data(), text.size()}, error, storage, options);
   if (!error) {
     return value;

@@ -4,7 +4,7 @@
 #include "net/auth/auth_operations.hpp"
 #include "net/auth/password_hash.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <optional>

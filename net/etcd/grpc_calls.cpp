@@ -3,7 +3,7 @@
 #include "net/etcd/handler.hpp"
 #include "net/etcd/methods.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <string>
 #include <utility>

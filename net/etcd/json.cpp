@@ -10,7 +10,7 @@
 #include <boost/json/serialize.hpp>
 #include <boost/json/stream_parser.hpp>
 #include <boost/json/value.hpp>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <array>
@@ -87,7 +87,7 @@ class FieldSetter {
   ConversionError set(const json::value& value) {
     const auto* oneof = field_.containing_oneof();
     if (oneof != nullptr && reflection_.HasOneof(message_, oneof)) {
-      return invalid_field_error(field_, "the only field of " + oneof->name());
+      return invalid_field_error(field_, "the only field of " + std::string(oneof->name()));
     }
     if (!field_.is_repeated() || !value.is_array()) {
       return set_element(value);

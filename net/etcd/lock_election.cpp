@@ -8,7 +8,7 @@
 #include "net/etcd/submit_txn.hpp"
 #include "net/service/watch_set.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <chrono>

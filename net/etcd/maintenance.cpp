@@ -3,7 +3,7 @@
 #include "core/kv/quota/alarms.hpp"
 #include "net/service/etcd_version.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <chrono>

@@ -6,11 +6,31 @@
 #include "net/service/watch_set.hpp"
 
 #include <algorithm>
-#include <google/protobuf/stubs/logging.h>
+#include <google/protobuf/stubs/common.h>
 #include <mutex>
 #include <utility>
 
+#if GOOGLE_PROTOBUF_VERSION >= 4022000
+#include <absl/log/globals.h>
+#else
+#include <google/protobuf/stubs/logging.h>
+#endif
+
 namespace graftd::etcd {
+
+namespace {
+
+// libprotobuf would write a line to stderr for each message with invalid UTF-8. Since version 22,
+// it logs through Abseil.
+void silence_protobuf() {
+#if GOOGLE_PROTOBUF_VERSION >= 4022000
+  absl::SetMinLogLevel(absl::LogSeverityAtLeast::kFatal);
+#else
+  google::protobuf::SetLogHandler(nullptr);
+#endif
+}
+
+}  // namespace
 
 ServiceContext::ServiceContext(auth::Authorizer& authorizer, Options options)
     : authorizer_(authorizer),
@@ -23,9 +43,8 @@ ServiceContext::ServiceContext(auth::Authorizer& authorizer, Options options)
               .call_at = options_.call_at})),
       start_gate_(std::make_shared<StartGate>(*this)),
       counters_(std::make_shared<std::vector<grpc::MethodCounters>>(all_methods().size())) {
-  // libprotobuf would write a line to stderr for each message with invalid UTF-8.
   static std::once_flag silenced;
-  std::call_once(silenced, [] { google::protobuf::SetLogHandler(nullptr); });
+  std::call_once(silenced, silence_protobuf);
 }
 
 std::shared_ptr<ServiceContext> ServiceContext::for_client(

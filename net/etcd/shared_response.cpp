@@ -2,7 +2,7 @@
 
 #include "net/etcd/json.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <utility>
 

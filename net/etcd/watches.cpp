@@ -4,7 +4,7 @@
 #include "net/etcd/shared_response.hpp"
 #include "net/service/watch_set.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <list>

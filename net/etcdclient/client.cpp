@@ -1,6 +1,6 @@
 #include "net/etcdclient/client.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <thread>
 #include <utility>
@@ -79,7 +79,7 @@ void Connection::receive_response(grpc::Client::StreamId id, Message& response) 
     throw std::runtime_error("no response within the timeout");
   }
   if (!response.ParseFromString(*bytes)) {
-    throw std::runtime_error("the response is not a valid " + response.GetTypeName());
+    throw std::runtime_error("the response is not a valid " + std::string(response.GetTypeName()));
   }
 }
 

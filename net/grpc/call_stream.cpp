@@ -5,7 +5,7 @@
 #include "net/grpc/message_framing.hpp"
 #include "net/http2/connection.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <array>

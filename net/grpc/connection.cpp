@@ -3,7 +3,7 @@
 #include "net/grpc/call_stream.hpp"
 #include "net/http2/connection.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <tuple>
 #include <utility>

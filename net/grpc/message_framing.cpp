@@ -1,6 +1,6 @@
 #include "net/grpc/message_framing.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 namespace graftd::grpc {
 

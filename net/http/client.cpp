@@ -8,7 +8,7 @@
 
 #include <boost/asio/error.hpp>
 #include <boost/beast/http/error.hpp>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <array>

@@ -3,7 +3,7 @@
 #include "net/clients/request_cost.hpp"
 #include "net/http/server_state.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <exception>

@@ -1,6 +1,6 @@
 #include "net/http/fd_limit.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 

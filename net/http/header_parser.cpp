@@ -6,7 +6,8 @@
 
 #include <boost/beast/http/basic_parser.hpp>
 #include <boost/beast/http/error.hpp>
-#include <fmt/core.h>
+#include <boost/version.hpp>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <array>
@@ -70,6 +71,13 @@ class HeaderParser final : public beast::http::basic_parser<true> {
         lower_case(name_text), std::string(value.data(), value.size()));
     has_browser_header = has_browser_header || is_browser_header(added.first);
   }
+
+#if BOOST_VERSION >= 109000
+  void on_trailer_field_impl(field /*name*/,
+                             beast::string_view /*name_text*/,
+                             beast::string_view /*value*/,
+                             beast::error_code& /*ec*/) override {}
+#endif
 
   void on_response_impl(int /*code*/,
                         beast::string_view /*reason*/,

@@ -3,7 +3,7 @@
 #include "core/text/ascii.hpp"
 #include "net/http/syntax.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <array>

@@ -2,7 +2,7 @@
 
 #include "net/http/syntax.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 

@@ -1,6 +1,6 @@
 #include "net/http/rejection_log.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <utility>
 

@@ -4,6 +4,7 @@
 
 #include <boost/asio/buffer.hpp>
 #include <boost/beast/http/basic_parser.hpp>
+#include <boost/version.hpp>
 
 #include <algorithm>
 #include <utility>
@@ -39,6 +40,10 @@ class ResponseParser::BeastParser : public boost::beast::http::basic_parser<fals
   void on_field_impl(boost::beast::http::field, Text name, Text value, ErrorCode&) override {
     response_.headers.emplace_back(to_lower(std::string(name)), std::string(value));
   }
+
+#if BOOST_VERSION >= 109000
+  void on_trailer_field_impl(boost::beast::http::field, Text, Text, ErrorCode&) override {}
+#endif
 
   void on_header_impl(ErrorCode&) override {}
 

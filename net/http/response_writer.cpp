@@ -1,6 +1,6 @@
 #include "net/http/response_writer.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <tuple>
 

@@ -4,7 +4,7 @@
 #include "net/http2/request_stream.hpp"
 
 #include <boost/asio/post.hpp>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

@@ -2,7 +2,7 @@
 
 #include "net/tls/certificates.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

@@ -1,6 +1,6 @@
 #include "net/peers/dial_rotation.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 namespace graftd::peers {
 

@@ -3,7 +3,7 @@
 #include "core/base/ensure.hpp"
 #include "core/hash/digest.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <cstring>

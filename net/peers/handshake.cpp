@@ -3,7 +3,7 @@
 #include "core/base/bytes.hpp"
 #include "core/raft/message.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 

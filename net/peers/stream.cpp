@@ -12,7 +12,7 @@
 #include <boost/asio/error.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/write.hpp>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <netinet/tcp.h>
 #include <utility>
@@ -40,8 +40,9 @@ std::string describe_stream_error(const error_code& error, bool at_boundary) {
   return "the stream broke: " + error.message();
 }
 
-template <int Level, int Name>
-using IntegerOption = boost::asio::detail::socket_option::integer<Level, Name>;
+void set_tcp_option(tcp::socket& socket, int name, int value) {
+  ::setsockopt(socket.native_handle(), IPPROTO_TCP, name, &value, sizeof value);
+}
 
 constexpr std::size_t message_overhead_bytes = 128;
 
@@ -61,10 +62,10 @@ void configure_socket(tcp::socket& socket, Duration dead_peer_timeout) {
   error_code ignored;  // Setting options fails if the peer has already reset the connection.
   socket.set_option(tcp::no_delay(true), ignored);
   socket.set_option(tcp::socket::keep_alive(true), ignored);
-  socket.set_option(IntegerOption<IPPROTO_TCP, TCP_KEEPIDLE>(seconds), ignored);
-  socket.set_option(IntegerOption<IPPROTO_TCP, TCP_KEEPINTVL>(seconds), ignored);
-  socket.set_option(IntegerOption<IPPROTO_TCP, TCP_KEEPCNT>(3), ignored);
-  socket.set_option(IntegerOption<IPPROTO_TCP, TCP_USER_TIMEOUT>(ms), ignored);
+  set_tcp_option(socket, TCP_KEEPIDLE, seconds);
+  set_tcp_option(socket, TCP_KEEPINTVL, seconds);
+  set_tcp_option(socket, TCP_KEEPCNT, 3);
+  set_tcp_option(socket, TCP_USER_TIMEOUT, ms);
 }
 
 Stream::Stream(tcp::socket socket, const Limits& limits)

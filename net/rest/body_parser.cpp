@@ -3,7 +3,7 @@
 #include "core/text/host_port.hpp"
 
 #include <boost/json/basic_parser_impl.hpp>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <optional>

@@ -8,7 +8,7 @@
 #include "net/rest/key_value_json.hpp"
 #include "net/rest/keys.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

@@ -5,7 +5,7 @@
 #include "net/rest/idempotency_key.hpp"
 #include "net/rest/leases.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <optional>

@@ -3,7 +3,7 @@
 #include "core/text/ascii.hpp"
 #include "net/rest/routes.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

@@ -7,7 +7,7 @@
 #include "net/rest/responses.hpp"
 #include "net/rest/route_request.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <array>

@@ -15,7 +15,7 @@
 #include "net/rest/users.hpp"
 #include "net/rest/watch.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <array>

@@ -6,7 +6,7 @@
 #include "net/rest/responses.hpp"
 #include "net/rest/users.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <optional>

@@ -4,7 +4,7 @@
 #include "core/replica/base/errors.hpp"
 #include "net/service/errors.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 

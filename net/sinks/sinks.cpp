@@ -6,7 +6,7 @@
 #include "net/loop/thread.hpp"
 
 #include <climits>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <atomic>

@@ -1,6 +1,6 @@
 #include "net/sockets/listener.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <cerrno>
 #include <filesystem>

@@ -3,7 +3,7 @@
 #include "core/time/time_format.hpp"
 #include "net/tls/openssl.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/rand.h>

@@ -4,7 +4,7 @@
 #include "net/tls/openssl.hpp"
 #include "net/tls/verifier.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <openssl/err.h>
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 #include "net/tls/openssl.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 

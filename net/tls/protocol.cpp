@@ -2,7 +2,7 @@
 
 #include "net/tls/openssl.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <set>
 #include <stdexcept>

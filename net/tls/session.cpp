@@ -5,7 +5,7 @@
 #include "net/tls/verifier.hpp"
 
 #include <boost/asio/error.hpp>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <openssl/err.h>
 
 #include <algorithm>

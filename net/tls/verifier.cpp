@@ -3,7 +3,7 @@
 #include "core/text/json_writer.hpp"
 #include "core/time/time_format.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <openssl/err.h>
 
 #include <algorithm>

@@ -97,7 +97,7 @@ build_tarball() {
 
 build_images() {
   local image tags=("graftd:$version")
-  scripts/build.sh --only-ours --base "$base" --binary "$binary"
+  scripts/build.sh --only-ours --base "${base:-$default_base}" --binary "$binary"
   run_docker tag raft-demo "graftd:$version"
   for image in "${images[@]}"; do
     run_docker tag "$image" "$image:$version"
@@ -106,7 +106,7 @@ build_images() {
   run_docker save "${tags[@]}" | gzip -n >"$staging/graftd-images-$version-$architecture.tar.gz"
 }
 
-binary='' base=debian:bookworm-slim with_images=true
+binary='' base='' with_images=true
 while [ $# -gt 0 ]; do
   case "$1" in
     --binary) binary=$(realpath -ms "${2:?'release: --binary needs a path'}") && shift ;;

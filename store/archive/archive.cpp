@@ -5,7 +5,7 @@
 #include "store/archive/archiver_state.hpp"
 #include "store/archive/state.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <filesystem>

@@ -4,7 +4,7 @@
 #include "core/time/timestamp.hpp"
 
 #include <boost/algorithm/string/split.hpp>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <charconv>

@@ -2,7 +2,7 @@
 
 #include "store/archive/state.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 

@@ -5,7 +5,7 @@
 #include "store/data_directory.hpp"
 
 #include <climits>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <openssl/sha.h>
 #include <zlib.h>
 

@@ -4,7 +4,7 @@
 #include "core/text/json_writer.hpp"
 #include "store/etcd/snapshot_writer.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <etcd_records.pb.h>

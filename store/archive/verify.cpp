@@ -3,7 +3,7 @@
 #include "store/archive/state.hpp"
 #include "store/data_directory.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <cerrno>

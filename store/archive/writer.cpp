@@ -3,7 +3,7 @@
 #include "store/archive/verify.hpp"
 #include "store/input_file.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <cerrno>

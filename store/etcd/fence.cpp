@@ -2,7 +2,7 @@
 
 #include "store/etcd/bolt_file.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <cerrno>
 #include <fcntl.h>

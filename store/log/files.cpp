@@ -9,7 +9,7 @@
 #include "store/log/incarnations_file.hpp"
 #include "store/log/wal_check.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <charconv>

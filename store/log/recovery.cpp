@@ -1,6 +1,6 @@
 #include "store/log/recovery.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <string>
 #include <utility>

@@ -3,7 +3,7 @@
 #include "core/base/bytes.hpp"
 #include "store/data_directory.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <array>
 

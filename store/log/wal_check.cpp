@@ -1,6 +1,6 @@
 #include "store/log/wal_check.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <cstdint>

@@ -4,7 +4,7 @@
 #include "store/database_file.hpp"
 #include "store/values/file_cell.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 

@@ -10,7 +10,7 @@
 #include "store/state/tables.hpp"
 #include "store/values/file_cell.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <future>
 #include <optional>

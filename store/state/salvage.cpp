@@ -12,7 +12,7 @@
 #include "store/state/state.hpp"
 #include "store/values/file_cell.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <fstream>

@@ -4,7 +4,7 @@
 #include "store/data_directory.hpp"
 #include "store/log/recovery.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <array>
 

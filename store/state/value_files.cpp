@@ -4,7 +4,7 @@
 #include "store/values/file_cell.hpp"
 
 #include <boost/range/iterator_range_core.hpp>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <charconv>

@@ -1,6 +1,6 @@
 #include "store/values/file_cell.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <mutex>

@@ -16,9 +16,9 @@ def in_own_network(test):
         if os.environ.get("GRAFTD_E2E_OWN_NETWORK"):
             subprocess.run(["ip", "link", "set", "lo", "mtu", "1500", "up"], check=True)
             return test(self)
-        if not shutil.which("nft") or subprocess.run(["unshare", "-n", "nft", "list", "tables"],
-                                                     check=False).returncode:
-            self.skipTest("needs nft, and permission to create a network namespace")
+        if not shutil.which("ip") or not shutil.which("nft") or subprocess.run(
+                ["unshare", "-n", "nft", "list", "tables"], check=False).returncode:
+            self.skipTest("needs ip, nft, and permission to create a network namespace")
         name = f"{inspect.getfile(type(self))}::{type(self).__name__}::{test.__name__}"
         child = subprocess.run(["unshare", "-n", sys.executable, "-m", "pytest", "-p", "no:cacheprovider", name],
                                env={**os.environ, "GRAFTD_E2E_OWN_NETWORK": "1"}, capture_output=True, text=True,

@@ -54,7 +54,7 @@ def run_client(*arguments, stdin=b"", environment=None):
 
 
 def is_sanitized():
-    """Returns True if the binary under test was built with a sanitizer, which replaces jemalloc."""
+    """Returns True if the binary under test lacks jemalloc, as one with a sanitizer or from conda's packages does."""
     if not os.path.exists(graftd()):  # Tests are also collected before the build.
         return False
     return b"jemalloc" not in run_graftd("version").stdout

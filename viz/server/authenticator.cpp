@@ -3,7 +3,7 @@
 #include "net/auth/password_hash.hpp"
 #include "net/encoding/base64.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

@@ -1,6 +1,6 @@
 #include "viz/server/tokens.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <array>
 #include <filesystem>

@@ -5,7 +5,7 @@
 #include "core/event/json_line.hpp"
 #include "net/sinks/sinks.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <chrono>
 

@@ -4,7 +4,7 @@
 #include "net/encoding/url_userinfo.hpp"
 #include "net/tls/certificates.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <iostream>

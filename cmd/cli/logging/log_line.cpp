@@ -4,7 +4,7 @@
 #include "core/time/time_format.hpp"
 
 #include <climits>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <array>

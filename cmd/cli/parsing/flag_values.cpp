@@ -3,7 +3,7 @@
 #include "core/time/timestamp.hpp"
 #include "net/loop/clock.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <array>

@@ -7,7 +7,7 @@
 #include "core/time/when.hpp"
 #include "net/sockets/listener.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <chrono>
 #include <cstdint>

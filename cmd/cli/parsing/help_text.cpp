@@ -3,6 +3,7 @@
 #include "cmd/cli/parsing/command.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 

@@ -3,7 +3,7 @@
 #include "cmd/cli/parsing/command.hpp"
 #include "core/text/ascii.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <array>

@@ -4,7 +4,7 @@
 #include "net/tls/certificates.hpp"
 
 #include <climits>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <array>
 #include <cerrno>

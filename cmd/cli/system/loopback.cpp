@@ -3,7 +3,7 @@
 #include "cmd/cli/parsing/usage_error.hpp"
 #include "cmd/cli/system/system_info.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 namespace graftd::cli {
 

@@ -2,7 +2,7 @@
 
 #include "cmd/cli/system/system_info.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <array>
 #include <cerrno>

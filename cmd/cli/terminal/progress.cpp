@@ -1,6 +1,6 @@
 #include "cmd/cli/terminal/progress.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 namespace graftd::cli {
 

@@ -3,7 +3,7 @@
 #include "cmd/cli/terminal/output.hpp"
 
 #include <boost/json.hpp>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <array>

@@ -3,7 +3,7 @@
 #include "net/auth/key_access.hpp"
 #include "net/etcd/txn_convert.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <chrono>

@@ -4,7 +4,7 @@
 #include "cmd/node/cluster/startup_error.hpp"
 #include "cmd/node/options/addresses.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <iterator>

@@ -19,7 +19,7 @@
 #include "store/state/wipe.hpp"
 
 #include <boost/asio/io_context.hpp>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <chrono>
 #include <filesystem>

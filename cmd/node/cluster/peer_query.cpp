@@ -10,7 +10,7 @@
 
 #include <boost/algorithm/string/predicate.hpp>
 #include <boost/json.hpp>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <future>

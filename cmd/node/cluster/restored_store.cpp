@@ -3,7 +3,7 @@
 #include "cmd/cli/system/system_info.hpp"
 #include "core/kv/snapshot_reader.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <utility>
 

@@ -3,7 +3,7 @@
 #include "core/kv/revision_clock.hpp"
 #include "core/time/time_format.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <chrono>
 #include <variant>

@@ -1,6 +1,6 @@
 #include "cmd/node/log/messages.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <chrono>
 #include <optional>

@@ -4,7 +4,7 @@
 #include "cmd/node/log/messages.hpp"
 #include "core/time/duration.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <chrono>

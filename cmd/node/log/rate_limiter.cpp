@@ -2,7 +2,7 @@
 
 #include "core/time/duration.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

@@ -1,6 +1,6 @@
 #include "cmd/node/log/sd_notify.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <cstddef>
 #include <cstring>

@@ -5,7 +5,7 @@
 #include "core/text/list_text.hpp"
 #include "net/health/thresholds.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <chrono>

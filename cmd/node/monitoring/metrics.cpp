@@ -6,7 +6,7 @@
 #include "net/service/etcd_version.hpp"
 #include "store/heap.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <array>

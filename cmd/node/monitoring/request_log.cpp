@@ -4,7 +4,7 @@
 #include "core/time/duration.hpp"
 #include "net/grpc/call_stats.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <chrono>
 #include <string>

@@ -3,7 +3,7 @@
 #include "cmd/cli/system/system_info.hpp"
 #include "net/loop/clock.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <atomic>

@@ -6,7 +6,7 @@
 #include "cmd/cli/system/loopback.hpp"
 #include "cmd/cli/system/system_info.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <optional>

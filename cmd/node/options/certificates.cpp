@@ -8,7 +8,7 @@
 #include "net/tls/certificates.hpp"
 #include "net/tls/protocol.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <cstdint>

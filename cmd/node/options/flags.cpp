@@ -8,7 +8,7 @@
 #include "core/kv/quota/quota.hpp"
 #include "net/encoding/url_userinfo.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <functional>

@@ -11,7 +11,7 @@
 #include "core/time/duration.hpp"
 #include "store/data_directory.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

@@ -4,7 +4,7 @@
 #include "cmd/cli/parsing/usage_error.hpp"
 #include "core/replica/writes/write_throttle.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <filesystem>

@@ -26,7 +26,7 @@
 #include "store/state/earlier_layout.hpp"
 
 #include <boost/json.hpp>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <array>

@@ -5,7 +5,7 @@
 #include "core/replica/auto_trace.hpp"
 #include "net/loop/clock.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <optional>
 #include <utility>

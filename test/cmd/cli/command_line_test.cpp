@@ -4,6 +4,7 @@
 
 #include <doctest/doctest.h>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 // Tests the parsing of flags, operands and environment variables, on the sample command tree in
 // fixture.hpp.

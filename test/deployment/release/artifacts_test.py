@@ -1,6 +1,7 @@
 """Runs scripts/dev/release.sh, and installs each artifact as docs/operations/installation.md does.
 
-Needs root. Uses the graftd binary in $GRAFTD or build/release and the graftd-static beside it, and replaces build/dist.
+Needs root. Uses the graftd binary of the preset artifacts in $GRAFTD and the graftd-static beside it, and replaces
+build/dist.
 """
 
 import json

@@ -4,7 +4,7 @@
 #include "test/net/service/watch_fixture.hpp"
 
 #include <doctest/doctest.h>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <deque>

@@ -6,7 +6,7 @@
 
 #include <boost/json.hpp>
 #include <doctest/doctest.h>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <filesystem>
 #include <set>

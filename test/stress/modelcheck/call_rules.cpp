@@ -1,7 +1,7 @@
 // The rules for response headers, reads, compactions and lease revocations.
 #include "test/stress/modelcheck/checker.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <limits>

@@ -1,6 +1,6 @@
 #include "test/stress/modelcheck/checker.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <string>
 #include <utility>

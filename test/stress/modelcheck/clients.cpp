@@ -4,7 +4,7 @@
 #include "test/stress/modelcheck/model.hpp"
 #include "test/stress/modelcheck/requests.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <thread>
 

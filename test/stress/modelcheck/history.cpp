@@ -1,6 +1,6 @@
 #include "test/stress/modelcheck/history.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <chrono>
 

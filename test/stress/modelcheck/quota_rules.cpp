@@ -1,7 +1,7 @@
 // The rules for NOSPACE errors. timeline.cpp checks that a rejected request has no effect.
 #include "test/stress/modelcheck/checker.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 

@@ -1,6 +1,6 @@
 #include "test/stress/modelcheck/timeline.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <chrono>

@@ -2,7 +2,7 @@
 
 #include "test/stress/modelcheck/model.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <map>

@@ -1,7 +1,7 @@
 // The rules for watches.
 #include "test/stress/modelcheck/checker.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <chrono>

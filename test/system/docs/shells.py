@@ -56,6 +56,8 @@ def make_root_read_only(directory):
 
 def create_eth0():
     """Creates eth0 as one end of an otherwise unused veth pair. Returns False if that fails."""
+    if not shutil.which("ip"):
+        return False
     return all(subprocess.run(["ip", *arguments.split()], capture_output=True, check=False).returncode
                == 0 for arguments in ("link add eth0 type veth peer name eth1",
                                       "address add 192.168.0.10/16 dev eth0", "link set eth0 up"))

@@ -4,7 +4,7 @@
 #include "core/time/duration.hpp"
 #include "viz/health/diagnosis/text.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <string>

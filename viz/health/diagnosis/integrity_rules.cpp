@@ -3,7 +3,7 @@
 #include "core/cluster/server_state.hpp"
 #include "core/time/duration.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <array>

@@ -1,6 +1,6 @@
 #include "viz/health/diagnosis/text.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 namespace graftd::viz::diagnosis {
 

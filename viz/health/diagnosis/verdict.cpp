@@ -6,7 +6,7 @@
 #include "viz/health/diagnosis/rules.hpp"
 #include "viz/health/diagnosis/text.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <array>

@@ -3,7 +3,7 @@
 #include "core/text/list_text.hpp"
 #include "core/time/duration.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <array>
 #include <cctype>

@@ -5,7 +5,7 @@
 #include "store/archive/disk_space.hpp"
 #include "store/archive/verify.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <optional>
 

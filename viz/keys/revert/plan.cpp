@@ -3,7 +3,7 @@
 #include "core/text/json_writer.hpp"
 #include "viz/keys/values/kubernetes.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <fnmatch.h>

@@ -8,7 +8,7 @@
 #include "viz/keys/values/text.hpp"
 
 #include <climits>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

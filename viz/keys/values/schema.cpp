@@ -1,6 +1,6 @@
 #include "viz/keys/values/schema.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <array>
 #include <map>

@@ -2,7 +2,7 @@
 
 #include "core/text/json_writer.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 

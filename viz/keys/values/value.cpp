@@ -4,7 +4,7 @@
 #include "viz/keys/values/kubernetes.hpp"
 #include "viz/keys/values/text.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <span>

@@ -3,7 +3,7 @@
 #include "core/text/json_writer.hpp"
 #include "viz/json_value.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <string_view>

@@ -2,7 +2,7 @@
 #include "viz/raft/check/property.hpp"
 #include "viz/raft/check/written_values.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <map>

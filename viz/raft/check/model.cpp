@@ -1,6 +1,6 @@
 #include "viz/raft/check/model.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <iterator>

@@ -1,6 +1,6 @@
 #include "viz/raft/check/property.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <utility>
 

@@ -5,7 +5,7 @@
 #include "viz/json_value.hpp"
 #include "viz/raft/lessons/wording.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

@@ -5,6 +5,7 @@
 #include "viz/raft/sim/describe.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <map>
 #include <string_view>

@@ -1,6 +1,7 @@
 #include "viz/raft/scenarios/arguments.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <cctype>

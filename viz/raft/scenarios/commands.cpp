@@ -4,6 +4,7 @@
 #include "viz/raft/sim/describe.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <array>

@@ -4,7 +4,7 @@
 #include "core/kv/command.hpp"
 #include "core/replica/base/payloads.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 namespace graftd::sim {
 

@@ -5,7 +5,7 @@
 #include "viz/server/eventlog/health_json.hpp"
 #include "viz/server/eventlog/synthetic_events.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

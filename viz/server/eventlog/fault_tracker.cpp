@@ -3,7 +3,7 @@
 #include "core/text/list_text.hpp"
 
 #include <boost/range/adaptor/reversed.hpp>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <array>

@@ -6,7 +6,7 @@
 #include "viz/server/ingest/native.hpp"
 
 #include <boost/json/monotonic_resource.hpp>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <cerrno>

@@ -1,6 +1,6 @@
 #include "viz/server/eventlog/violation_log.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

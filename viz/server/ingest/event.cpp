@@ -1,6 +1,6 @@
 #include "viz/server/ingest/event.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 namespace graftd::viz::ingest {
 

@@ -7,7 +7,7 @@
 #include "viz/server/ingest/fault_description.hpp"
 
 #include <boost/json/array.hpp>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <array>

@@ -5,7 +5,7 @@
 #include "viz/event.hpp"
 #include "viz/json_value.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <array>

@@ -3,7 +3,7 @@
 #include "net/http/message.hpp"
 #include "viz/server/sources/docker_state.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <chrono>

@@ -3,7 +3,7 @@
 #include "core/cluster/entry.hpp"
 #include "core/time/timestamp.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <optional>

@@ -2,7 +2,7 @@
 #include "viz/server/sources/docker_state.hpp"
 #include "viz/server/sources/source.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <chrono>

@@ -3,7 +3,7 @@
 #include "net/http/served_by_header.hpp"
 
 #include <boost/asio/post.hpp>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <cstdlib>

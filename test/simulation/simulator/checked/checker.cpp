@@ -5,7 +5,7 @@
 #include "viz/raft/sim/describe.hpp"
 #include "viz/raft/sim/violation.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <string>

@@ -2,7 +2,7 @@
 #include "test/simulation/simulator/checked/checker.hpp"
 #include "viz/raft/sim/violation.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <string>

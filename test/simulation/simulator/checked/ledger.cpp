@@ -3,7 +3,7 @@
 #include "core/kv/command.hpp"
 #include "viz/raft/sim/violation.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <iterator>
 

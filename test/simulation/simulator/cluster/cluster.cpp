@@ -5,7 +5,7 @@
 #include "test/simulation/simulator/cluster/network.hpp"
 #include "viz/raft/sim/violation.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <utility>
 

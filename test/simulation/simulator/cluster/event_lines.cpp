@@ -4,7 +4,7 @@
 #include "core/event/json_line.hpp"
 #include "core/text/json_writer.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <chrono>
 #include <utility>

@@ -2,7 +2,7 @@
 
 #include "test/simulation/simulator/formation/world.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <tuple>

@@ -3,7 +3,7 @@
 #include "test/simulation/simulator/formation/operator.hpp"
 #include "viz/raft/sim/violation.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <array>

@@ -5,6 +5,7 @@
 #include "viz/raft/sim/violation.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <utility>

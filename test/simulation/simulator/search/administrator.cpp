@@ -2,7 +2,7 @@
 
 #include "core/replica/membership/member_change.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 

@@ -4,7 +4,7 @@
 #include "core/replica/requests/request_traits.hpp"
 #include "viz/raft/sim/violation.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <string>
 #include <utility>

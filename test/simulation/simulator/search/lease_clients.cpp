@@ -1,7 +1,7 @@
 #include "test/simulation/simulator/search/clients.hpp"
 #include "viz/raft/sim/violation.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <utility>
 

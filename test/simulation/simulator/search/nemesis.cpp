@@ -3,7 +3,7 @@
 #include "test/simulation/simulator/search/forged_messages.hpp"
 #include "viz/raft/sim/describe.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <numeric>

@@ -8,7 +8,7 @@
 #include "test/simulation/simulator/search/stream_checker.hpp"
 #include "viz/raft/sim/violation.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <string>
 

@@ -3,7 +3,7 @@
 #include "viz/event.hpp"
 #include "viz/raft/sim/violation.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <iterator>

@@ -1,6 +1,6 @@
 #include "test/simulation/simulator/search/clients.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <utility>
 

@@ -5,7 +5,7 @@
 #include "test/simulation/simulator/store/memory_vfs.hpp"
 #include "viz/raft/sim/violation.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 namespace graftd::sim {
 namespace {

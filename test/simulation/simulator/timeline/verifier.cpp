@@ -2,7 +2,7 @@
 
 #include "viz/health/timeline/build.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>

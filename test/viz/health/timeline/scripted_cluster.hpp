@@ -4,6 +4,7 @@
 #include "viz/server/eventlog/event_log.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <cstdint>
 #include <map>

@@ -290,7 +290,7 @@ TEST_CASE("10,000 mutated documents neither crash nor stall the ingester") {
     }
     IngestResult result = ingest_plain(ingester, body, start_us + round * 1000);
     for (const StoredEvent& event : result.events) {
-      boost::json::error_code error;
+      boost::system::error_code error;
       boost::json::parse(viz::eventlog::to_journal_json(event, 1), error);
       REQUIRE_MESSAGE(!error, event.json);
     }
