@@ -15,7 +15,7 @@
 #include "net/http/client.hpp"
 #include "net/http/served_by_header.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <iostream>
@@ -186,11 +186,15 @@ HttpResponse call_http(const HttpRequest& request) {
           ? cli::make_node_client(request.address, timeout)
           : http::Client(
                 request.address, timeout, {}, cli::credentials_for_vizor(request.vizor_url));
+  http::Headers headers = {{"Content-Type", "application/json"}};
+  if (!request.startup_token.empty()) {
+    headers.emplace_back("X-Graftd-Startup-Token", request.startup_token);
+  }
   const auto response = client.call({.method = request.method,
                                      .target = request.target,
                                      .path = {},
                                      .query = {},
-                                     .headers = {{"Content-Type", "application/json"}},
+                                     .headers = std::move(headers),
                                      .body = request.body,
                                      .remote = {}},
                                     timeout);

@@ -4,15 +4,33 @@
 #include "core/event/json_line.hpp"
 #include "core/time/time_format.hpp"
 #include "net/encoding/url_userinfo.hpp"
+#include "net/http/syntax.hpp"
 
 #include <boost/json.hpp>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <array>
 #include <cstdio>
 
 namespace graftd::chaos {
+namespace {
+
+constexpr std::string_view token_prefix = "#token=";
+
+std::string startup_token_of(const std::string& url) {
+  const std::size_t prefix = url.find(token_prefix);
+  if (prefix == std::string::npos) {
+    return "";
+  }
+  std::string token = url.substr(prefix + token_prefix.size());
+  if (!http::is_printable_ascii(token)) {
+    throw cli::UsageError("-vizor has an invalid token; copy the link that the demo printed");
+  }
+  return token;
+}
+
+}  // namespace
 
 std::string format_event_line(const FaultEvent& event, std::int64_t now_ms) {
   const std::string name = event.is_begin ? "fault.begin" : "fault.end";
@@ -53,8 +71,12 @@ std::string format_event_line(const FaultEvent& event, std::int64_t now_ms) {
   return text + envelope.substr(1) + "}";
 }
 
+std::string without_secrets(const std::string& url) {
+  return net::strip_userinfo(url.substr(0, url.find(token_prefix)));
+}
+
 HttpRequest make_vizor_request(const std::string& raw_url, const std::string& line) {
-  const std::string url = net::strip_userinfo(raw_url);
+  const std::string url = without_secrets(raw_url);
   constexpr std::uint16_t port_default = 8090;
   const std::size_t scheme_end = url.find("://");
   const std::size_t host_begin = scheme_end == std::string::npos ? 0 : scheme_end + 3;
@@ -69,7 +91,8 @@ HttpRequest make_vizor_request(const std::string& raw_url, const std::string& li
           .address = std::get<HostPort>(vizor),
           .target = path.empty() || path == "/" ? "/log" : path,
           .body = line,
-          .vizor_url = raw_url};
+          .vizor_url = raw_url,
+          .startup_token = startup_token_of(raw_url)};
 }
 
 void notify_vizor(Host& host, const std::string& url, const std::string& line, std::ostream& err) {
@@ -78,7 +101,7 @@ void notify_vizor(Host& host, const std::string& url, const std::string& line, s
   }
   const HttpResponse response = host.send_http(make_vizor_request(url, line));
   if (response.status < 200 || response.status > 299) {
-    err << "graftd chaos: vizor at " << net::strip_userinfo(url) << " was not notified"
+    err << "graftd chaos: vizor at " << without_secrets(url) << " was not notified"
         << (response.status == 0 ? ": " + response.body
                                  : fmt::format(": HTTP status {}", response.status))
         << "; the web UI will not show this fault\n";

@@ -27,9 +27,13 @@ struct FaultEvent {
 // tools read, and the event header that vizor needs to show the fault in the web UI.
 std::string format_event_line(const FaultEvent& event, std::int64_t now_ms);
 
+// Returns the URL of a vizor without its credentials and its "#token=...", for use in messages.
+std::string without_secrets(const std::string& url);
+
 // Returns the POST request that sends `line`, from format_event_line(), to vizor (the web UI) at
 // `url`, for example "http://vizor:8090" or "vizor:8090/log". The port defaults to 8090 and the
-// path to /log. Throws cli::UsageError if `url` is invalid.
+// path to /log. The link that a demo prints is such a URL, also with a token. Throws
+// cli::UsageError if `url` is invalid.
 HttpRequest make_vizor_request(const std::string& url, const std::string& line);
 
 // Posts `line`, from format_event_line(), to vizor (the web UI) at `url`; does nothing if `url` is

@@ -79,6 +79,7 @@ struct HttpRequest {
   std::string body;
   // For a request to vizor, its URL, which determines the credentials. Empty for a node.
   std::string vizor_url{};
+  std::string startup_token{};  // From the link that a demo beyond loopback prints; else empty.
   Duration timeout = std::chrono::seconds(5);
 };
 

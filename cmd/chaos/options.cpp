@@ -2,7 +2,7 @@
 
 #include "cmd/cli/parsing/command.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <iterator>
@@ -248,10 +248,11 @@ void declare_control_flags(FlagDeclarer& declarer, Options& options) {
   declarer.flag("json", options.json, "print one JSON object per line (same as -o json)");
   declarer.flag("all", options.all, "remove all graftd faults (the default without an ID)");
   declarer.flag("stale", options.stale, "remove only expired and orphaned faults");
-  declarer.option("vizor",
-                  "URL",
-                  options.vizor_url,
-                  "the web UI that shows kernel and process faults, or that belongs to the demo");
+  declarer.option(
+      "vizor",
+      "URL",
+      options.vizor_url,
+      "the web UI that shows kernel and process faults, or the link that the demo printed");
   declarer.option("certs", "DIR", options.credentials.certs, cli::certs_help);
   declarer.option(
       "cacert", "FILE", options.credentials.cacert, "use TLS, and verify the nodes with this CA");

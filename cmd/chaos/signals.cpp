@@ -2,10 +2,9 @@
 
 #include "cmd/cli/cluster/credentials.hpp"
 #include "net/encoding/json_value.hpp"
-#include "net/encoding/url_userinfo.hpp"
 
 #include <boost/json/serialize.hpp>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <cstring>
 #include <signal.h>
@@ -119,11 +118,19 @@ void restart_demo_node(Host& host,
   const HttpResponse response = host.send_http(request);
   const boost::json::object result = parse_body(response);
   const std::optional<std::uint64_t> exit_code = net::get_uint(result, "exit");
+  if (response.status == 403) {
+    throw Error(ExitCode::no_privilege,
+                fmt::format("the web UI at {} refused to restart {} ({}); pass a demo's link with "
+                            "-vizor",
+                            without_secrets(demo_url),
+                            name,
+                            error_message(response)));
+  }
   if (!exit_code) {
     throw Error(ExitCode::not_found,
                 fmt::format("no demo at {} can restart {} ({}); start a node that does not belong "
                             "to `graftd demo` with its own command",
-                            net::strip_userinfo(demo_url),
+                            without_secrets(demo_url),
                             name,
                             error_message(response)));
   }

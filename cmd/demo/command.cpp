@@ -21,6 +21,7 @@ namespace graftd::demo {
 namespace {
 
 constexpr int nodes_max = 9;
+constexpr std::uint16_t port_default = 8090;
 constexpr auto start_timeout = std::chrono::seconds(120);
 
 // Receives SIGCHLD and the signals that ask the demo to stop. Create it before any thread.
@@ -77,7 +78,7 @@ cli::EnvVars cluster_variables(Demo& demo) {
   const std::string endpoints = cli::format_endpoints(demo.nodes().endpoints());
   return {{"GRAFTD_ENDPOINTS", endpoints},
           {"ETCDCTL_ENDPOINTS", endpoints},
-          {"GRAFTD_CHAOS_VIZOR", demo.url()}};
+          {"GRAFTD_CHAOS_VIZOR", demo.link()}};
 }
 
 std::string search_path() { return cli::process_environment("PATH").value_or("/usr/bin:/bin"); }
@@ -99,11 +100,12 @@ bool is_on_path() {
 
 void print_instructions(Demo& demo, const std::string& leader, std::ostream& out) {
   const std::size_t count = demo.nodes().endpoints().size();
-  out << fmt::format(
-      "\n{} is the leader of {} node{}. To use the cluster from another terminal, paste:\n\n",
-      leader,
-      count,
-      count == 1 ? "" : "s");
+  out << fmt::format("\n{} is the leader of {} node{}. ", leader, count, count == 1 ? "" : "s");
+  if (demo.needs_token()) {
+    out << "The nodes listen only on loopback.\n"
+           "If this is a container, get a shell in it with `docker exec -it NAME bash`.\n";
+  }
+  out << "To use the cluster from another terminal, paste:\n\n";
   for (const std::string& variable : cli::process_env_var_names()) {
     if (is_for_another_cluster(variable)) {
       out << "  unset " << variable << "\n";
@@ -115,7 +117,7 @@ void print_instructions(Demo& demo, const std::string& leader, std::ostream& out
     out << "  export PATH=" << cli::shell_quote(directory) << ":\"$PATH\"\n";
   }
   for (const auto& [name, value] : cluster_variables(demo)) {
-    out << "  export " << name << "=" << value << "\n";
+    out << "  export " << name << "=" << cli::shell_quote(value) << "\n";
   }
   out << "\nThen try:\n\n";
   const std::string program = cli::shell_quote(own_executable().filename());
@@ -232,7 +234,7 @@ int run_demo(Options options, const cli::Invocation& invocation) {
     leader = demo->nodes().settled_leader();
   }
   std::ostream& out = program.empty() ? invocation.streams.out : invocation.streams.err;
-  out << "Web UI: " << demo->url() << "/" << std::endl;
+  out << "Web UI: " << demo->link() << std::endl;
   if (!program.empty()) {
     return run_user_program(*demo, signals, passed_fds, invocation);
   }
@@ -262,11 +264,22 @@ void add_demo_command(cli::Command& graftd) {
   command.flag("slow-motion",
                options.slow_motion,
                "delay elections by up to 10 s, which is slow enough to watch");
+  std::string& address = command.make_state<std::string>();
+  command
+      .option("addr",
+              address,
+              "listen address of the web UI (default 127.0.0.1:8090); beyond loopback, as in a "
+              "container, anyone can watch, and changes need the token in the printed link")
+      .placeholder("HOST:PORT");
   command.option("assets", options.assets_directory, "serve the web UI from this directory")
       .placeholder("DIR")
       .hide();
-  command.set_action(
-      [&options](const cli::Invocation& invocation) { return run_demo(options, invocation); });
+  command.set_action([&options, &address](const cli::Invocation& invocation) {
+    if (!address.empty()) {
+      options.address = cli::parse_address_flag("-addr", address, port_default);
+    }
+    return run_demo(options, invocation);
+  });
 }
 
 }  // namespace graftd::demo

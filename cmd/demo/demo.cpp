@@ -7,9 +7,10 @@
 #include "cmd/vizor/replay_process.hpp"
 #include "cmd/vizor/ui_commands.hpp"
 #include "cmd/vizor/vizor_log.hpp"
+#include "net/auth/password_hash.hpp"
 #include "net/loop/thread.hpp"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <fstream>
 
@@ -45,13 +46,23 @@ class DemoHost : public chaos::SystemHost {
   Nodes& nodes_;
 };
 
+std::string choose_token(const Options& options) {
+  const bool is_exposed = options.address && !cli::is_loopback_host(options.address->host);
+  return is_exposed ? net::random_secret() : "";
+}
+
 }  // namespace
 
 Demo::Demo(const Options& options, Ports ports)
-    : options_(options), nodes_(options.nodes, ports), server_(loop_, server_options(ports)) {
+    : options_(options),
+      token_(choose_token(options)),
+      nodes_(options.nodes, ports),
+      server_(loop_, server_options(ports)) {
   server_.listen();
-  url_ = fmt::format("http://127.0.0.1:{}", server_.port());
+  url_ = "http://" + to_string(server_.local_address());
 }
+
+std::string Demo::link() const { return url_ + (needs_token() ? "/#token=" + token_ : "/"); }
 
 Demo::~Demo() { stop(); }
 
@@ -89,9 +100,13 @@ void Demo::start() {
 
 viz::server::Options Demo::server_options(Ports ports) {
   viz::server::Options server;
-  if (ports == Ports::any) {
+  if (options_.address) {
+    server.host = options_.address->host;
+    server.port = options_.address->port;
+  } else if (ports == Ports::any) {
     server.port = 0;
   }
+  server.startup_token = token_;
   server.assets_directory = options_.assets_directory;
   server.open_files_max = cli::raise_open_file_limit();
   server.logger = vizor::log_vizor_notice;

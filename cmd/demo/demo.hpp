@@ -23,12 +23,18 @@
 // go only to the process IDs that Nodes holds. In a shell, only `chaos restart` needs the demo, and
 // reaches it through the web UI's POST /api/command. Such a request can only name a node, whose
 // command line is fixed.
+//
+// With -addr, the web UI can listen beyond loopback, as it must in a container. Every command and
+// every write then needs the token in the printed link. That includes requests from loopback,
+// because some programs that forward ports connect from there.
 
 namespace graftd::demo {
 
 struct Options {
   std::size_t nodes = 3;
   bool slow_motion = false;
+  // Where the web UI listens. Without it, Ports chooses a port on loopback.
+  std::optional<HostPort> address;
   // The cluster stands in for etcd in a program's tests, so it follows etcd's access rules.
   bool has_program = false;
   std::string assets_directory;  // See viz::server::Options.
@@ -50,8 +56,12 @@ class Demo {
   // file beside them. Returns its path, or nullopt if it could not be written.
   std::optional<std::filesystem::path> stop_and_keep_evidence();
 
-  // Returns the address of the web UI, such as "http://127.0.0.1:8090".
-  const std::string& url() const { return url_; }
+  // Returns the link to the web UI: "http://127.0.0.1:8090/" or, if commands need a token,
+  // "http://127.0.0.1:8090/#token=SECRET".
+  std::string link() const;
+
+  // Returns true if the web UI listens beyond loopback, where its commands need a token.
+  bool needs_token() const { return !token_.empty(); }
 
   Nodes& nodes() { return nodes_; }
 
@@ -61,6 +71,7 @@ class Demo {
   viz::server::CommandResult restart(const std::string& name);
 
   const Options options_;
+  const std::string token_;
   Nodes nodes_;
   std::string url_;
   boost::asio::io_context loop_{1};

@@ -12,6 +12,7 @@
 #include <boost/json/serialize.hpp>
 #include <boost/json/value_from.hpp>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <array>
@@ -128,11 +129,21 @@ http::Response ingest_response(const ingest::IngestResult& result) {
   return ok_response(body);
 }
 
-// Without a login, a name that another machine resolves to this one must not change the cluster.
-std::optional<http::Response> check_local_host(const Impl& server, const http::Request& request) {
+// Returns the rejection of a request that would change the cluster, unless it has a login or the
+// startup token, or comes from this machine.
+std::optional<http::Response> check_sender(const Impl& server, const http::Request& request) {
+  if (server.authenticator || server.has_startup_token(request)) {
+    return std::nullopt;
+  }
+  if (server.options.is_demo && !server.options.startup_token.empty()) {
+    return http::json_error(403,
+                            "forbidden",
+                            "this demo listens beyond loopback, so every change needs its token; "
+                            "use the whole link that it printed at startup");
+  }
+  // The server listens on loopback, but another site can resolve its name to that address.
   const std::string* host = request.header("host");
-  if (server.authenticator ||
-      (host != nullptr && http::is_local_host(*host, server.options.hosts))) {
+  if (host != nullptr && http::is_local_host(*host, server.options.hosts)) {
     return std::nullopt;
   }
   return http::json_error(
@@ -290,7 +301,7 @@ void Server::Impl::handle_store(const http::Request& request, const http::Respon
     return respond(
         http::json_error(403, "forbidden", "changes are disabled; start vizor with -allow-writes"));
   }
-  if (auto rejection = call.is_write ? check_local_host(*this, request) : std::nullopt) {
+  if (auto rejection = call.is_write ? check_sender(*this, request) : std::nullopt) {
     return respond(*std::move(rejection));
   }
   if (call.is_write && authenticator) {
@@ -474,7 +485,7 @@ void Server::Impl::handle_command(const http::Request& request, const http::Resp
                          "commands are disabled; start vizor with -allow-chaos and either -certs "
                          "or a loopback -addr, such as 127.0.0.1:8090"));
   }
-  if (auto rejection = check_local_host(*this, request)) {
+  if (auto rejection = check_sender(*this, request)) {
     return respond(*std::move(rejection));
   }
   if (!authenticator && !options.startup_token.empty() && !has_startup_token(request)) {

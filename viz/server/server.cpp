@@ -9,7 +9,7 @@
 #include <boost/asio/post.hpp>
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <ostream>
 #include <random>
@@ -417,6 +417,12 @@ void Server::write_recording(std::ostream& out) const {
 }
 
 std::uint16_t Server::port() const { return impl_->http_server->port(); }
+
+HostPort Server::local_address() const {
+  const std::string& host = impl_->options.host;
+  const bool is_on_all_interfaces = host == "0.0.0.0" || host == "::";
+  return {is_on_all_interfaces ? "127.0.0.1" : host, port()};
+}
 
 void Server::stop(Duration grace, std::function<void()> done) {
   impl_->http_server->stop(grace, std::move(done));

@@ -101,8 +101,9 @@ struct Options {
   std::optional<HostPort> default_node{};
   std::string archive{};       // If not empty, the web UI shows this archive instead of a cluster.
   bool allows_writes = false;  // Whether the web UI may change the store and the leadership.
-  // Not empty if vizor has credentials or an archive. It uses them only for a viewer who sends this
-  // token in the header X-Graftd-Startup-Token.
+  // Not empty if vizor has credentials or an archive, or is a demo beyond loopback. It uses them,
+  // or changes the demo's cluster, only for a viewer who sends this token in the header
+  // X-Graftd-Startup-Token.
   std::string startup_token{};
   // Replays the scripts of the Raft lessons. If empty, the lessons do not work.
   ScenarioRunner replay_scenario{};
@@ -139,6 +140,9 @@ class Server {
   // Returns the port of the HTTP listener, which is useful if port 0 was requested. Call it after
   // listen().
   std::uint16_t port() const;
+
+  // Returns the address at which this machine reaches the server, after listen().
+  HostPort local_address() const;
   // Loads a recording, given as one graftd event per line, and freezes the displayed time at its
   // end. Call it before listen(). Returns the numbers of event lines and unparsable lines.
   check::FileStats replay(std::string_view text);

@@ -40,7 +40,7 @@ byId("main").append(el("div", { id: "console", class: "console wrap" },
 
 let keysView = new KeysView();
 let [view, hasStore, pollAt, reads] = ["", true, Infinity, 0];
-let [hasArchive, isOpening] = [false, false];
+let [hasArchive, isDemo, isOpening] = [false, false, false];
 let [shownKey, shownHash] = ["", ""];
 
 function signOut() {
@@ -53,7 +53,7 @@ function signOut() {
 
 function identityLabel() {
   if (session.token) return bdi(session.user);
-  return startupToken() ? "vizor’s credentials" : "";
+  return startupToken() && !isDemo ? "vizor’s credentials" : "";
 }
 
 function drawIdentity() {
@@ -123,7 +123,8 @@ function draw(reloads) {
  * @param {string} name
  * @param {import("./core/timeline.js").Timeline} timeline
  */
-export function show(name, { source, vizor: { allowsWrites, hasArchive: isArchive } }) {
+export function show(name, { source, vizor }) {
+  const { allowsWrites, hasArchive: isArchive } = vizor;
   const key = JSON.stringify([name, source, allowsWrites, isArchive, startupToken(),
     chosenMoment()]);
   if (key === shownKey && (name === "" || location.hash === shownHash)) return;
@@ -132,6 +133,7 @@ export function show(name, { source, vizor: { allowsWrites, hasArchive: isArchiv
   Object.assign(session, { allowsWrites });
   setText(heading, PAGES[name]?.title ?? "");
   hasArchive = isArchive;
+  isDemo = vizor.isDemo;
   archiveBar.hidden = !hasArchive;
   if (!reloads) return draw(false);
   content.replaceChildren();

@@ -1,5 +1,6 @@
 // The token that vizor prints at startup. vizor uses its own cluster credentials for a request that
-// carries it. It arrives in the URL fragment, which is never sent, and is kept only for this tab.
+// carries it, and a demo beyond loopback requires it for every change. It arrives in the URL
+// fragment, which is never sent, and is kept only for this tab.
 
 const STORAGE_KEY = "graftd-startup-token";
 

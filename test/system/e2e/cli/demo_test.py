@@ -13,8 +13,8 @@ import subprocess
 import tempfile
 import unittest
 
-from harness import (Cluster, Vizor, clean_environment, graftd, impostor, in_own_network, request, require_program,
-                     run_graftd, wait_until)
+from harness import (Cluster, Ports, Vizor, clean_environment, graftd, impostor, in_own_network, request,
+                     require_program, run_graftd, wait_until)
 
 NOBODY = 65534
 USUAL_ENDPOINTS = "127.0.0.1:11000,127.0.0.1:11001,127.0.0.1:11002"
@@ -184,6 +184,44 @@ class WithProgram(unittest.TestCase):
             self.assertEqual((refusal["exit"], len(processes_in(demo.directory))), (6, 3))
             demo.shell(re.search("`(.*)`", refusal["output"])[1])
             self.assertEqual(demo.command(action="restart", node="node0").json()["exit"], 0)
+
+    def test_beyond_loopback_every_change_needs_the_token_of_the_link(self):
+        with idle_demo("-addr", f"0.0.0.0:{Ports.allocate()}") as demo:
+            token = {"X-Graftd-Startup-Token": re.search(r"Web UI: \S+/#token=(\S+)", demo.output)[1]}
+
+            def use_store(headers, **body):
+                return request(demo.port, "POST", "/api/store", json.dumps(body),
+                               headers={"Content-Type": "application/json", **headers}).status
+
+            write = {"method": "POST", "target": "/key", "body": '{"color":"blue"}'}
+            for headers in ({}, {"X-Graftd-Startup-Token": "guess"}, {"X-Graftd-Startup-Token": ""}):
+                self.assertEqual(demo.command(headers, action="kill", node="node1").status, 403, headers)
+                self.assertEqual(use_store(headers, **write), 403, headers)
+            self.assertEqual(use_store({}, method="GET", target="/v1/usage"), 200)
+            self.assertEqual(use_store(token, **write), 200)
+            result = demo.command({**token, "Host": "192.0.2.1"}, action="kill", node="node1").json()
+            self.assertEqual((result["exit"], len(processes_in(demo.directory))), (0, 2), result)
+
+            refusal = run_graftd("chaos", "restart", "node1", "-vizor", f"127.0.0.1:{demo.port}/#token=guess")
+            self.assertEqual(refusal.returncode, 3)
+            self.assertRegex(refusal.stderr.decode(), "pass a demo's link with -vizor")
+            self.assertNotIn(b"guess", refusal.stderr)
+            run_graftd("chaos", "restart", "node1", "-vizor", re.search(r"Web UI: (\S+)", demo.output)[1])
+            self.assertEqual(len(processes_in(demo.directory)), 3)
+            demo.shell("graftd chaos kill node2; graftd chaos restart node2; graftd chaos pause node1")
+            wait_until("the pause", lambda: demo.faults() == ["node1 paused"])
+            for endpoint in demo.endpoints():
+                with socket.socket() as probe:
+                    self.assertNotEqual(probe.connect_ex(("127.0.0.2", int(endpoint.split(":")[1]))), 0)
+
+    def test_an_address_on_loopback_needs_no_token_and_is_never_replaced_by_another(self):
+        port = Ports.allocate()
+        with idle_demo("-nodes", "1", "-addr", f":{port}") as demo:
+            self.assertIn(f"Web UI: http://127.0.0.1:{port}/\n", demo.output)
+            self.assertEqual(demo.command(action="pause", node="node0").json()["exit"], 0)
+            second = run_script("true", "-addr", f":{port}")
+            self.assertEqual(second.returncode, 1)
+            self.assertIn(f"127.0.0.1:{port}", second.stderr.decode())
 
     def test_the_page_signals_the_nodes_of_the_demo_also_after_a_restart(self):
         with idle_demo("-nodes", "1") as demo:
