@@ -1,23 +1,29 @@
-# Builds the five graftd images, which share all layers and differ only in their entrypoint.
-#   docker build -f container/Dockerfile --target raft-demo -t raft-demo .
-# BuildKit is required: set DOCKER_BUILDKIT=1 before Docker 23. scripts/build.sh builds all images.
+# Builds the graftd images, which share all layers and differ only in their entrypoint. The last one is
+# the demo, and --target selects another. scripts/build.sh builds all of them.
+#   docker build -f container/Dockerfile -t graftd-demo .
+# This file uses nothing that needs BuildKit, so it also works with Podman and without Docker's buildx.
 #
-# BASE is debian:bookworm-slim or, without access to a registry, the image of scripts/base-image.sh.
-# If container/offline contains packages and a binary, nothing is downloaded; see its README.md.
-ARG BASE=debian:bookworm-slim
+# Without access to a registry, set BASE to the image of scripts/base-image.sh.
+ARG BASE=docker.io/library/debian:bookworm-slim
 
-FROM ${BASE} AS build
-ARG DEBIAN_FRONTEND=noninteractive
+# The compiler and the libraries. This is also the development container (.devcontainer).
+FROM ${BASE} AS toolchain
+# The path of a prebuilt graftd in the context. With it, nothing is compiled (scripts/build.sh --binary).
+ARG BINARY=
+# Further groups of scripts/install-deps.sh.
+ARG PACKAGE_GROUPS=
+COPY scripts/install-deps.sh /usr/local/src/
+RUN [ -n "$BINARY" ] || { bash /usr/local/src/install-deps.sh $PACKAGE_GROUPS && rm -rf /var/lib/apt/lists/*; }
+RUN useradd --create-home --shell /bin/bash developer
+
+FROM toolchain AS build
+ARG BINARY=
 WORKDIR /src
-COPY scripts/install-deps.sh scripts/
-RUN --mount=type=bind,source=container/offline,target=/offline \
-    [ -x /offline/graftd ] || { scripts/install-deps.sh && rm -rf /var/lib/apt/lists/*; }
 COPY . .
-RUN --mount=type=bind,source=container/offline,target=/offline \
-    if [ -x /offline/graftd ]; then cp /offline/graftd /graftd; else \
-      cmake --preset release && cmake --build --preset release --target graftd && \
-      strip -o /graftd build/release/graftd; fi && \
-    install -D -m 755 container/entrypoint.sh /image/usr/local/bin/graftd-entrypoint && \
+RUN if [ -n "$BINARY" ]; then cp "$BINARY" /graftd; else \
+      export CCACHE_DISABLE=1 && cmake --preset release && cmake --build --preset release --target graftd && \
+      strip -o /graftd build/release/graftd && rm -r build; fi
+RUN install -D -m 755 container/entrypoint.sh /image/usr/local/bin/graftd-entrypoint && \
     install -D -m 755 container/health.sh /image/usr/local/bin/graftd-health && \
     install -m 755 container/etcd.sh /image/usr/local/bin/etcd && \
     ln -s /usr/bin/etcdctl /image/usr/local/bin/etcdctl && \
@@ -27,9 +33,8 @@ RUN --mount=type=bind,source=container/offline,target=/offline \
     ln -s /usr/local/bin/graftd /image/raftnode
 
 FROM ${BASE} AS runtime
-ARG DEBIAN_FRONTEND=noninteractive
-RUN --mount=type=bind,source=container,target=/container \
-    sh /container/install-packages.sh
+COPY container/install-packages.sh /usr/local/src/
+RUN sh /usr/local/src/install-packages.sh
 COPY --from=build /image/ /
 # All images except chaos and graftd-etcd run as this user. A named volume inherits the ownership of /data.
 RUN useradd --uid 10001 --home-dir /data --no-create-home --shell /bin/bash graftd && \
@@ -54,3 +59,6 @@ ENTRYPOINT ["graftd-entrypoint", "chaos"]
 
 FROM runtime AS graftd-etcd
 ENTRYPOINT ["graftd-entrypoint", "etcd"]
+
+FROM runtime AS graftd-demo
+ENTRYPOINT ["graftd-entrypoint", "demo"]

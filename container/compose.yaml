@@ -98,8 +98,6 @@ networks:
   mynet:
     name: mynet
     driver: bridge
-    ipam:
-      config: [{subnet: 192.168.0.0/16, gateway: 192.168.0.1}]
 
 volumes:
   node0:

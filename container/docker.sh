@@ -1,14 +1,19 @@
 # shellcheck shell=bash
 # Helpers for the scripts that use Docker. Source this file and call find_docker first.
+# scripts/build.sh, run.sh and stop.sh must work in bash 3.2 with BSD's tools, as on macOS. There, an
+# empty array counts as an unset variable.
 
-docker_command=()
+# Git for Windows would turn an argument such as /data/node0 into a path of the host.
+export MSYS_NO_PATHCONV=1
+
+docker_command=(docker)
 
 # find_docker SCRIPT_NAME: determines whether docker needs sudo. Prints an error that begins with
 # SCRIPT_NAME and fails if the Docker daemon is not reachable.
 find_docker() {
   local script_name=$1
   if ! command -v docker >/dev/null; then
-    echo "$script_name: docker is not installed; on Debian: apt-get install docker.io" >&2
+    echo "$script_name: docker is not installed; see https://docs.docker.com/get-docker/" >&2
     return 1
   fi
   if docker version >/dev/null 2>&1; then
@@ -31,9 +36,11 @@ container_is_running() {
 container_exists() { run_docker container inspect "$1" >/dev/null 2>&1; }
 
 # shellcheck disable=SC2034 # Used by the scripts that source this file.
+default_base=docker.io/library/debian:bookworm-slim
+# shellcheck disable=SC2034
 log_pilot_image=registry.cn-hangzhou.aliyuncs.com/acs/log-pilot:0.9.5-filebeat
 # shellcheck disable=SC2034
 network=mynet
 # The targets of container/Dockerfile.
 # shellcheck disable=SC2034
-images=(raft-demo raft-client vizor chaos graftd-etcd)
+images=(raft-demo raft-client vizor chaos graftd-etcd graftd-demo)

@@ -4,6 +4,7 @@
 #   docker run -it raft-client bash                runs a shell
 #   docker run raft-demo /raftnode -id node0 ...   the command line of the original demo
 #   docker run graftd-etcd etcd --name a ...       a command line for etcd's image
+#   docker run graftd-demo -nodes 5                runs graftd demo -addr 0.0.0.0:8090 -nodes 5
 # Every subcommand drops root, except chaos, which needs it for tc, and etcd, whose deployments mount
 # data and keys that only root can read. `docker exec NODE graftd chaos` also runs as root.
 set -eu
@@ -98,6 +99,15 @@ case "${1:-}" in
 esac
 [ "$subcommand" != etcd ] || exec etcd "$@"
 
+# A published port does not reach loopback. The arguments after "--" belong to the user's program.
+if [ "$subcommand" = demo ]; then
+  words=" $* "
+  case ${words%% -- *} in
+    *' -addr'* | *' --addr'*) ;;
+    *) set -- -addr 0.0.0.0:8090 "$@" ;;
+  esac
+fi
+
 # Prints the group that owns the Docker or Podman socket, which vizor needs in order to read it.
 socket_group() {
   for socket in /var/run/docker.sock /run/podman/podman.sock; do
@@ -127,7 +137,7 @@ if [ "$(id -u)" = 0 ]; then
       chown_data_directories "$@"
       exec setpriv --reuid=10001 --regid=10001 --clear-groups graftd node "$@"
       ;;
-    client) exec setpriv --reuid=10001 --regid=10001 --clear-groups graftd client "$@" ;;
+    client | demo) exec setpriv --reuid=10001 --regid=10001 --clear-groups graftd "$subcommand" "$@" ;;
     vizor)
       exec setpriv --reuid=10001 --regid=10001 --groups="$(socket_group)" graftd vizor "$@"
       ;;

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Creates a base image without access to a registry: Debian 12, installed by debootstrap from apt's
-# mirror. Also downloads the packages that the images need to container/offline, so that they can be
-# built without a network. debootstrap requires root or sudo.
+# mirror. It includes the packages that the images need, so scripts/build.sh --binary then needs no
+# network. debootstrap requires root or sudo.
 # Usage: scripts/base-image.sh [NAME]
 #   NAME   the name of the image (default: graftd-base)
 set -eu
@@ -24,30 +24,23 @@ PATH=$PATH:/usr/sbin:/sbin
 command -v debootstrap >/dev/null || fail 'debootstrap is missing: apt-get install debootstrap'
 find_docker base-image || exit 1
 
-packages=$(sh container/install-packages.sh --list)
-if [ ! -s "$cache/base.tar" ] || ! grep -qsxF "$packages" "$cache/packages"; then
+if [ ! -s "$cache/base.tar" ] || ! cmp -s container/install-packages.sh "$cache/install-packages.sh"; then
   work=$(mktemp -d)
   trap '"${as_root[@]}" rm -rf "$work"' EXIT
   echo "base-image: running debootstrap with apt's mirror"
   "${as_root[@]}" scripts/dev/debootstrap.sh "$work/root" >"$work/log" 2>&1 ||
     { tail -n 5 "$work/log" >&2 && fail 'debootstrap failed'; }
-  echo 'base-image: downloading the packages for the images'
+  echo 'base-image: installing the packages for the images'
   "${as_root[@]}" cp /etc/resolv.conf "$work/root/etc/resolv.conf"
   # debootstrap has configured apt in the new root with the same mirror.
-  "${as_root[@]}" chroot "$work/root" sh -c "apt-get clean && apt-get update -q &&
-    apt-get install -q -y --no-install-recommends --download-only \
-    $packages" >"$work/log" 2>&1 ||
+  "${as_root[@]}" chroot "$work/root" sh -c "$(cat container/install-packages.sh)" >"$work/log" 2>&1 ||
     { tail -n 5 "$work/log" >&2 && fail 'the packages could not be fetched'; }
-  mkdir -p "$cache" container/offline/packages
-  rm -f container/offline/packages/*.deb
-  cp "$work"/root/var/cache/apt/archives/*.deb container/offline/packages/
-  # Remove documentation and caches, as Debian's slim image does.
-  "${as_root[@]}" sh -c "cd '$work/root' && rm -rf var/cache/apt/* var/lib/apt/lists/* var/log/* \
-    usr/share/doc/* usr/share/man/* usr/share/locale/* usr/share/info/* etc/resolv.conf"
+  "${as_root[@]}" rm "$work/root/etc/resolv.conf"
+  mkdir -p "$cache"
   "${as_root[@]}" tar -C "$work/root" --exclude=./dev/* -cf "$cache/base.new" .
   "${as_root[@]}" chown "$(id -u)" "$cache/base.new"
   mv "$cache/base.new" "$cache/base.tar"
-  echo "$packages" >"$cache/packages"
+  cp container/install-packages.sh "$cache/"
 fi
 run_docker import --change 'CMD ["bash"]' "$cache/base.tar" "$name" >/dev/null
-echo "base-image: created $name; use it with scripts/build.sh --base $name"
+echo "base-image: created $name; use it with scripts/build.sh --base $name, or docker build --build-arg BASE=$name"

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Builds the images raft-demo, raft-client, vizor, chaos and graftd-etcd. If the registries are
-# reachable, also builds logstash-http and pulls log-pilot.
+# Builds the images raft-demo, raft-client, vizor, chaos, graftd-etcd and graftd-demo. If the registries
+# are reachable, also builds logstash-http and pulls log-pilot.
 # Usage: scripts/build.sh [--base IMAGE] [--binary PATH] [--only-ours]
 #   --base IMAGE    the base image (default: debian:bookworm-slim); see scripts/base-image.sh
 #   --binary PATH   use this graftd, built on Debian 12, instead of compiling it in the image
@@ -10,7 +10,7 @@ repository=$(cd "$(dirname "$0")/.." && pwd)
 cd "$repository"
 . container/docker.sh
 
-base=debian:bookworm-slim
+base=$default_base
 binary=
 with_third_party=true
 while [ $# -gt 0 ]; do
@@ -26,13 +26,13 @@ while [ $# -gt 0 ]; do
   shift
 done
 find_docker build || exit 1
+copy=
 if [ -n "$binary" ]; then
   [ -x "$binary" ] || { echo "build: $binary is not an executable file" >&2 && exit 1; }
-  cp "$binary" container/offline/graftd.new
-  strip container/offline/graftd.new 2>/dev/null || true
-  mv container/offline/graftd.new container/offline/graftd
-else
-  rm -f container/offline/graftd
+  copy=container/offline/graftd
+  trap 'rm -f "$copy"' EXIT
+  cp "$binary" "$copy"
+  strip "$copy" 2>/dev/null || true
 fi
 if ! image_exists "$base" && ! run_docker pull -q "$base"; then
   echo "build: base image $base is not available; build one locally:" >&2
@@ -40,18 +40,14 @@ if ! image_exists "$base" && ! run_docker pull -q "$base"; then
   exit 1
 fi
 
-# sudo does not pass on environment variables.
-if [ "${docker_command[0]}" = sudo ]; then
-  build() { sudo env DOCKER_BUILDKIT=1 docker build -q "$@"; }
-else
-  build() { DOCKER_BUILDKIT=1 docker build -q "$@"; }
-fi
+[ -n "$binary" ] || echo 'build: compiling graftd; the first build takes five to ten minutes on two cores'
 for image in "${images[@]}"; do
-  build -f container/Dockerfile --build-arg "BASE=$base" --target "$image" -t "$image" . >/dev/null
+  run_docker build -q -f container/Dockerfile --build-arg "BASE=$base" --build-arg "BINARY=$copy" \
+    --target "$image" -t "$image" . >/dev/null
   echo "build: $image"
 done
 $with_third_party || exit 0
-if build -t logstash-http container/logstash >/dev/null 2>&1; then
+if run_docker build -q -t logstash-http container/logstash >/dev/null 2>&1; then
   echo 'build: logstash-http'
 else
   echo 'build: logstash-http not built: its base image is not available; vizor needs neither it' \

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Installs the packages that building graftd needs, and those of each named group, on Debian 12,
 # Debian 13 and Ubuntu 24.04. It starts, stops and enables no service. On a system without apt it
-# names what is missing. It does nothing if everything is there already.
+# names what is missing. It does nothing if everything is there already, or if the compiler belongs
+# to a conda environment (environment.yml).
 # Usage: scripts/install-deps.sh [GROUP...]
 #   test       the short tier of tests
 #   lint       scripts/dev/lint.sh
@@ -24,7 +25,7 @@ boost=
 # PACKAGE:FILE names a program, header, library or Python module that makes the package unnecessary.
 required=(g++:g++ cmake:cmake ninja-build:ninja ccache:ccache protobuf-compiler:protoc esbuild:esbuild
   "libboost$boost-dev:boost/json.hpp" "libboost-json$boost-dev:libboost_json.so"
-  libcli11-dev:CLI/CLI.hpp libsqlite3-dev:sqlite3.h libspdlog-dev:spdlog/spdlog.h libfmt-dev:fmt/core.h
+  libcli11-dev:CLI/CLI.hpp libsqlite3-dev:sqlite3.h libspdlog-dev:spdlog/spdlog.h libfmt-dev:fmt/format.h
   doctest-dev:doctest/doctest.h zlib1g-dev:zlib.h libprotobuf-dev:google/protobuf/message.h
   libnghttp2-dev:nghttp2/nghttp2.h libssl-dev:openssl/ssl.h libcrypt-dev:crypt.h libxxhash-dev:xxhash.h
   libjemalloc-dev:jemalloc/jemalloc.h libyaml-cpp-dev:yaml-cpp/yaml.h)
@@ -72,6 +73,31 @@ for group in "$@"; do
   esac
 done
 
+# fail REASON: exits, and says what works instead.
+fail() {
+  cat >&2 <<MESSAGE
+install-deps: $1
+Docker and Podman run the demo on any system:
+  docker build -f container/Dockerfile -t graftd-demo .
+  docker run --rm -it -p 127.0.0.1:8090:8090 graftd-demo
+The tests run in the development container (.devcontainer). On any Linux, also without root, the demo
+and the tests work with conda-forge's packages:
+  micromamba create -f environment.yml && micromamba activate graftd
+MESSAGE
+  exit 1
+}
+
+# The lines up to here also run in the bash 3.2 of macOS.
+[ "$(uname -s)" = Linux ] || fail "graftd builds only on Linux, and this system is $(uname -s)."
+# That compiler cannot use the system's libraries (cmake/libraries.cmake).
+if compiler=$(command -v "${CXX:-c++}") && [ -d "${compiler%/*}/../conda-meta" ]; then
+  exit 0
+fi
+# Debian 12 has glibc 2.36. Systems with an earlier one also have an earlier GCC, CMake or Boost.
+if glibc=$(getconf GNU_LIBC_VERSION 2>/dev/null) && ! printf '%s\n' 'glibc 2.36' "$glibc" | sort -CV; then
+  fail "this system ($glibc) is too old to have GCC 12, CMake 3.25 and Boost 1.81."
+fi
+
 # apt installs modules only for the system's Python, which scripts/dev/pytest.sh therefore prefers.
 python=python3
 ! command -v apt-get >/dev/null || python=/usr/bin/python3
@@ -116,8 +142,7 @@ required=("${required[@]%:*}")
 optional=("${optional[@]%:*}")
 if [ -n "$obstacle" ]; then
   [ ${#required[@]} -gt 0 ] || { warn_skipped "${optional[@]}" && exit 0; }
-  echo "install-deps: $obstacle" >&2
-  exit 1
+  fail "$obstacle"
 fi
 
 # Runs as root. Packages ask policy-rc.d before they start or stop a service, and systemd's presets
@@ -144,10 +169,7 @@ install() {
 echo "install-deps: installing ${required[*]} ${optional[*]}"
 "${as_root[@]}" apt-get update -q || true # One broken source need not stop the installation.
 ! install "${required[@]}" "${optional[@]}" || exit 0
-if ! install "${required[@]}"; then
-  echo "install-deps: apt-get could not install ${required[*]}; see its output above" >&2
-  exit 1
-fi
+install "${required[@]}" || fail "apt-get could not install ${required[*]}; see its output above."
 for package in "${optional[@]}"; do
   install "$package" || warn_skipped "$package"
 done

@@ -32,9 +32,8 @@ for image in raft-demo raft-client vizor; do
   image_exists "$image" || { echo "run: image $image not found; run scripts/build.sh" >&2 && exit 1; }
 done
 
-run_docker network inspect "$network" >/dev/null 2>&1 ||
-  run_docker network create --driver bridge --subnet 192.168.0.0/16 --gateway 192.168.0.1 "$network" \
-    >/dev/null
+# Docker chooses a subnet that the host does not use.
+run_docker network inspect "$network" >/dev/null 2>&1 || run_docker network create "$network" >/dev/null
 
 # start NAME ARGUMENT...: starts the container NAME unless it is already running. Its log is
 # limited to 60 MB, in the only format that log-pilot reads.
@@ -60,14 +59,8 @@ wait_for_logstash() {
   done
 }
 
-log_source=(-docker)
-$logstash && log_source=()
-# The daemon resolves this path, so it is correct even if DOCKER_HOST names another socket.
-mount=(-v /var/run/docker.sock:/var/run/docker.sock:ro)
-$logstash && mount=()
-start vizor -p "127.0.0.1:$port:8090" "${mount[@]}" vizor -insecure "${log_source[@]}"
-
 if $logstash; then
+  start vizor -p "127.0.0.1:$port:8090" vizor -insecure
   for image in logstash-http "$log_pilot_image"; do
     image_exists "$image" || { echo "run: image $image not found; run scripts/build.sh" >&2 && exit 1; }
   done
@@ -78,15 +71,18 @@ if $logstash; then
   start log-pilot --cap-add SYS_ADMIN -v /var/run/docker.sock:/var/run/docker.sock -v /:/host:ro \
     -v /etc/localtime:/etc/localtime:ro -e LOGGING_OUTPUT=logstash -e LOGSTASH_HOST=logstash \
     -e LOGSTASH_PORT=5044 -e "DOCKER_API_VERSION=$version" "$log_pilot_image"
+else
+  # The daemon resolves this path, so it is correct even if DOCKER_HOST names another socket.
+  start vizor -p "127.0.0.1:$port:8090" -v /var/run/docker.sock:/var/run/docker.sock:ro vizor -insecure -docker
 fi
 
 if $nodes; then
   pids=()
   for n in 0 1 2; do
-    join=()
-    [ "$n" = 0 ] || join=(-join node0:11000)
+    flags=(-insecure -chaos -trace auto -id "node$n")
+    [ "$n" = 0 ] || flags+=(-join node0:11000)
     start "node$n" --cap-add=NET_ADMIN -p 127.0.0.1::11000 --label aliyun.logs.catalina=stdout \
-      raft-demo -insecure -chaos -trace auto -id "node$n" "${join[@]}" "/data/node$n" &
+      raft-demo "${flags[@]}" "/data/node$n" &
     pids+=($!)
   done
   # The nodes start concurrently; node1 and node2 retry joining until node0 is up.

@@ -7,10 +7,10 @@ set -eu
 repository=$(cd "$(dirname "$0")/.." && pwd)
 cd "$repository"
 . container/docker.sh
-volumes=()
+remove=(rm -f)
 case "${1:-}" in
   '') ;;
-  --volumes) volumes=(-v) ;;
+  --volumes) remove+=(-v) ;;
   *)
     echo "stop: unknown option $1; the only one is --volumes" >&2
     exit 2
@@ -21,7 +21,7 @@ for name in node0 node1 node2 raft-cli log-pilot logstash vizor; do
   container_exists "$name" || continue
   run_docker stop -t 5 "$name" >/dev/null 2>&1 || true
   # This fails for a container that was started with --rm, which Docker removes by itself.
-  run_docker rm -f "${volumes[@]}" "$name" >/dev/null 2>&1 || true
+  run_docker "${remove[@]}" "$name" >/dev/null 2>&1 || true
 done
 if run_docker network inspect "$network" >/dev/null 2>&1; then
   run_docker network rm "$network" >/dev/null ||

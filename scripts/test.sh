@@ -3,5 +3,7 @@
 # Usage: scripts/test.sh [short | extended | GROUP | SUITE]... [--preset release|dev] [--list] [--help]
 set -eu
 cd "$(dirname "$0")/.."
-command -v python3 >/dev/null || scripts/install-deps.sh test
+if [ "$(uname -s)" != Linux ] || ! command -v python3 >/dev/null; then
+  scripts/install-deps.sh test # On another system than Linux, this says what works.
+fi
 exec python3 test/run.py "$@"

@@ -6,6 +6,7 @@ Starts a private daemon, which needs root. It is skipped if that is not possible
 import json
 import os
 import re
+import shutil
 import subprocess
 import time
 from unittest import SkipTest
@@ -16,10 +17,11 @@ from deployment.docker.daemon import DockerDaemon, Failed, skip_reason
 from harness import REPOSITORY, graftd, waiting
 
 BASE_IMAGE = "graftd-base"
-IMAGES = ("raft-demo", "raft-client", "vizor", "chaos", "graftd-etcd")
+IMAGES = ("raft-demo", "raft-client", "vizor", "chaos", "graftd-etcd", "graftd-demo")
 NODE_FLAGS = ("--net", "mynet", "--cap-add=NET_ADMIN", "--label", "aliyun.logs.catalina=stdout")
 LOG_PILOT_IMAGE = "registry.cn-hangzhou.aliyuncs.com/acs/log-pilot:0.9.5-filebeat"
 LINES = 100_000
+DEBIAN_MB = 0  # What debootstrap installs, without documentation and caches.
 
 
 def wait_until(description, condition, deadline_s=30.0):
@@ -46,14 +48,13 @@ def build_base_image(daemon):
 
 
 @pytest.fixture(scope="module")
-def daemon(request, options):
+def daemon(request):
     """Yields a Docker daemon that has the images."""
     if reason := skip_reason():
         pytest.skip(reason)
     with DockerDaemon() as started:
         build_base_image(started)
-        program = [] if options.compile else ["--binary", graftd()]
-        started.script("build.sh", "--base", BASE_IMAGE, "--only-ours", *program)
+        started.script("build.sh", "--base", BASE_IMAGE, "--only-ours", "--binary", graftd())
         yield started
         if request.session.testsfailed:
             for container in started.docker("ps", "-a", "--format", "{{.Names}}").split():
@@ -112,12 +113,10 @@ class TestSteps:
     # ---- Steps ----
 
     def test_01_images_are_built(self):
-        base = self.daemon.inspect("image", BASE_IMAGE)
         images = [self.daemon.inspect("image", image) for image in IMAGES]
         etcdctl = int(self.daemon.docker("run", "--rm", "chaos", "sh", "-c", "wc -c </usr/bin/etcdctl"))
-        added = (images[0]["Size"] - base["Size"] - etcdctl) / 1e6
-        print(f"  the base has {base['Size'] / 1e6:.1f} MB, the images add {added:.1f} MB "
-              f"and {etcdctl / 1e6:.1f} MB for etcdctl")
+        added = (images[0]["Size"] - etcdctl) / 1e6 - DEBIAN_MB
+        print(f"  the images add {added:.1f} MB to Debian, and {etcdctl / 1e6:.1f} MB for etcdctl")
         assert added < 40, added
         for image in images:
             assert image["RootFS"]["Layers"] == images[0]["RootFS"]["Layers"]
@@ -137,6 +136,7 @@ class TestSteps:
         check_duration("from run.sh --nodes to a leader in vizor", time.monotonic() - begin, 10)
         self.daemon.script("run.sh", "--nodes")  # a second run changes nothing
         assert self.trace_level("node0") == "full"
+        assert self.daemon.inspect("network", "mynet")["IPAM"]["Config"][0]["Subnet"].startswith("172.")
         for name in ("vizor", "node0", "node1", "node2"):
             log = self.daemon.inspect("container", name)["HostConfig"]["LogConfig"]
             assert log["Config"]["max-size"] == "20m", (name, log)
@@ -265,6 +265,12 @@ class TestSteps:
         self.daemon.docker("rm", "-f", *counts)
         self.daemon.script("stop.sh")
 
+    def run_on_original_network(self):
+        """Creates the network with the command of the original demo, which scripts/run.sh must then use."""
+        self.daemon.docker(*"network create --driver bridge --subnet 192.168.0.0/16 --gateway 192.168.0.1".split(),
+                           "mynet")
+        self.daemon.script("run.sh")
+
     def recreate_nodes(self, subnet, *flags):
         """Replaces the three containers with new ones at 192.168.`subnet`.x, which have the same volumes."""
         self.daemon.docker("rm", "-f", "node0", "node1", "node2", check=False)
@@ -291,19 +297,19 @@ class TestSteps:
         self.daemon.docker("volume", "rm", "node0", "node1", "node2")
 
     def test_11_containers_return_with_other_ip_addresses(self):
-        self.daemon.script("run.sh")
+        self.run_on_original_network()
         self.recreate_nodes(1)
         self.check_new_ip_addresses()
 
     def test_12_members_that_are_registered_by_ip_address_change_to_names(self):
-        self.daemon.script("run.sh")
+        self.run_on_original_network()
         self.recreate_nodes(1, "-raddr=:12000")  # This was the default of earlier images.
         self.wait_for_registration("192.168.1.1", "192.168.1.2", "192.168.1.3")
         self.recreate_nodes(1)
         self.check_new_ip_addresses()
 
     def test_13_a_name_is_advertised_only_where_it_works(self):
-        self.daemon.script("run.sh")
+        self.run_on_original_network()
         self.daemon.docker("run", "--rm", "--volume=files:/data", "--user=10001", "chaos", "sh", "-ec",
                            "graftd cert new by-ip a=192.168.3.1,box.example; graftd cert new by-name a=box; "
                            "echo 'raddr = 192.168.3.1:7' >raddr.conf; echo 'certs = \"by-ip/a\"' >certs.conf")
@@ -340,6 +346,47 @@ class TestSteps:
         assert self.daemon.docker("wait", "log-pilot").strip() == "0"
         self.daemon.script("stop.sh")
         self.daemon.docker("rmi", "logstash-http", LOG_PILOT_IMAGE)
+
+    def test_15_the_demo_is_operated_through_its_link_and_leaves_nothing_behind(self):
+        volumes = self.daemon.docker("volume", "ls", "-q")
+        command = re.search(r"(?m)^docker run (.* graftd-demo .*)", (REPOSITORY / "README.md").read_text())[1]
+        self.daemon.docker("run", "-d", *command.split())
+        link, token = wait_until("the link", lambda: re.search(
+            r"Web UI: (http://127.0.0.1:8090/#token=(\S+))", self.daemon.docker("logs", "demo"))).groups()
+        status = self.daemon.docker("exec", "demo", "cat", "/proc/1/status")
+        assert "Uid:\t10001\t10001" in status and "CapEff:\t0000000000000000" in status, status
+        assert self.daemon.docker("port", "demo").strip() == "8090/tcp -> 127.0.0.1:8090"
+
+        kill = ["-d", '{"action":"kill","node":"node1"}']
+        address = self.daemon.inspect("container", "demo")["NetworkSettings"]["Networks"]["bridge"]["IPAddress"]
+        neighbor = ["run", "--rm", "raft-client", "curl", "-s", "-w", " %{http_code}", "-H", "Host: localhost:8090"]
+        assert self.daemon.docker(*neighbor, *kill, f"http://{address}:8090/api/command").endswith(" 403")
+        assert self.daemon.docker(*neighbor, f"http://{address}:11000/v1/status", check=False) == " 000"
+        killed = self.daemon.curl(*kill, "-H", f"X-Graftd-Startup-Token: {token}", "http://127.0.0.1:8090/api/command")
+        assert "killed node1" in json.loads(killed)["output"], killed
+
+        guide = (REPOSITORY / "docs/operations/docker.md").read_text()
+        commands = re.search(r"(?s)### Testing a program.*?```shell\n(.*?)```", guide)[1]
+        self.daemon.docker("exec", "-u", "graftd", "demo", "graftd", "chaos", "restart", "node1", "-vizor", link)
+        assert self.daemon.run("bash", "-ec", commands.replace("LINK", link)).endswith("\nblue\n")
+
+        self.daemon.docker("kill", "--signal=INT", "demo")
+        wait_until("the end of the container", lambda: not self.daemon.docker("ps", "-aq").strip())
+        wait_until("the end of its volume", lambda: self.daemon.docker("volume", "ls", "-q") == volumes)
+
+    def test_16_the_demo_takes_another_address_and_a_program(self):
+        for arguments, port in (("-addr 0.0.0.0:9000 -- echo", 9000), ("-- echo -addr", 8090)):
+            output = self.daemon.run("sh", "-c", f"docker run --rm graftd-demo -nodes 1 {arguments} 2>&1")
+            assert f"http://127.0.0.1:{port}/#token=" in output, output
+
+    def test_17_a_leftover_binary_is_not_used(self, tmp_path):
+        """This daemon has no network, so a build that tries to install the compiler fails."""
+        for name in ("container", "scripts"):
+            shutil.copytree(REPOSITORY / name, tmp_path / name)
+        shutil.copy(graftd(), tmp_path / "container/offline/graftd")
+        with pytest.raises(Failed, match="apt-get could not install"):
+            self.daemon.docker("build", "-f", f"{tmp_path}/container/Dockerfile", f"--build-arg=BASE={BASE_IMAGE}",
+                               str(tmp_path))
 
     def event_count(self):
         """Returns the number of events that vizor has recorded."""

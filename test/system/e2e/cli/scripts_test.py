@@ -1,0 +1,57 @@
+"""Tests what the README's scripts do on systems on which they cannot work, and in a clone for Windows."""
+
+import os
+import shutil
+import subprocess
+
+import pytest
+
+from harness import REPOSITORY
+
+pytestmark = pytest.mark.without_graftd
+
+
+def run_with(directory, programs, *command):
+    """Runs a command of the repository where each of `programs` is a shell script. apt and sudo must not run."""
+    for name, text in {"apt-get": "touch $0.ran", "sudo": "touch $0.ran", "c++": "", **programs}.items():
+        (directory / name).write_text(f"#!/bin/sh\n{text}\n")
+        (directory / name).chmod(0o755)
+    result = subprocess.run(command, cwd=REPOSITORY, env={"PATH": f"{directory}:{os.environ['PATH']}"},
+                            stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=60, check=False)
+    assert not list(directory.glob("*.ran"))
+    return result
+
+
+@pytest.mark.parametrize("script", ["scripts/demo.sh", "scripts/test.sh"])
+@pytest.mark.parametrize("system", ["Darwin", "MINGW64_NT-10.0"])
+def test_on_another_system_than_linux_the_scripts_name_docker(tmp_path, script, system):
+    result = run_with(tmp_path, {"uname": f"echo {system}"}, script)
+    assert result.returncode == 1
+    assert f"this system is {system}" in result.stderr
+    build = "docker build -f container/Dockerfile -t graftd-demo .\n"
+    assert build in result.stderr and build in (REPOSITORY / "README.md").read_text()
+
+
+def test_nothing_is_installed_on_a_linux_whose_packages_are_too_old(tmp_path):
+    result = run_with(tmp_path, {"getconf": "echo glibc 2.35"}, "scripts/demo.sh")
+    assert result.returncode == 1
+    assert "too old" in result.stderr and "environment.yml" in result.stderr
+
+
+def test_nothing_is_installed_in_a_conda_environment(tmp_path):
+    (tmp_path / "conda-meta").mkdir()
+    (tmp_path / "bin").mkdir()
+    programs = {"getconf": "echo glibc 2.28", "dpkg-query": "exit 1"}
+    assert run_with(tmp_path / "bin", programs, "scripts/install-deps.sh", "test", "machines").returncode == 0
+
+
+def test_a_clone_for_windows_has_the_same_bytes(tmp_path):
+    if not shutil.which("git") or not (REPOSITORY / ".git").exists():
+        pytest.skip("needs a clone of the repository")
+
+    def check_out(name, autocrlf):
+        subprocess.run(["git", "-c", f"core.autocrlf={autocrlf}", "checkout-index", "--all",
+                        f"--prefix={tmp_path / name}/"], cwd=REPOSITORY, check=True)
+        return tmp_path / name
+
+    subprocess.run(["diff", "-qr", check_out("linux", "false"), check_out("windows", "true")], check=True)
