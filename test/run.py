@@ -270,14 +270,19 @@ SUITES = [
     Suite("docker", "packaging", "the images and scripts on a real Docker daemon (needs root)",
           pytest_suite("docker", "test/deployment/docker/docker_test.py", *STEPS), ("machines",)),
     Suite("package", "packaging", "the Debian package on fresh systems (needs root)",
-          pytest_suite("package", "test/deployment/package/package_test.py", *STEPS), ("machines",)),
+          pytest_suite("package", "test/deployment/package/package_test.py", *STEPS), ("machines",),
+          preset="artifacts"),
     Suite("release", "packaging", "the release artifacts, built and installed on fresh systems (needs root)",
           pytest_suite("release", "test/deployment/release/artifacts_test.py", *STEPS), ("machines",),
-          targets=("graftd", "graftd-static")),
+          preset="artifacts", targets=("graftd", "graftd-static")),
     Suite("systemd", "packaging", "Debian's etcd unit with graftd as its binary (needs root)",
-          pytest_suite("systemd", "test/deployment/release/etcd_unit_test.py", *STEPS), ("machines",)),
+          pytest_suite("systemd", "test/deployment/release/etcd_unit_test.py", *STEPS), ("machines",),
+          preset="artifacts"),
     Suite("compose", "packaging", "a Compose file for etcd with graftd as its image (needs root)",
           pytest_suite("compose", "test/deployment/release/etcd_compose_test.py", *STEPS), ("machines",)),
+    Suite("conda", "packaging", "both README commands with environment.yml, and clang with libc++ (needs root)",
+          pytest_suite("conda", "test/deployment/systems/conda_test.py", "--capture=no", timeout_s=5400),
+          ("machines",), targets=()),
     Suite("vm", "packaging", "tc and nft faults in a real kernel under qemu",
           command("vm", "test/deployment/vm/run.sh"), ("machines",)),
     Suite("fuzz", "sanitizers", "libFuzzer on every parser of external input",
@@ -296,6 +301,9 @@ SUITES = [
           pytest_suite("large-store", "test/stress/bench/large_store_test.py", *STEPS), ("e2e",)),
     Suite("large-archive", "manual", "an archive of seven million changes, and an archiver under 5,000 per second",
           pytest_suite("large-archive", "test/stress/bench/large_archive_test.py", *STEPS), ("e2e",)),
+    Suite("arm", "manual", "the unit tests, the scenarios and a failover on aarch64 under qemu (needs root)",
+          pytest_suite("arm", "test/deployment/systems/arm_test.py", "--capture=no", timeout_s=7200),
+          ("machines",), targets=()),
     Suite("soak", "manual", "two hours of load and faults on a secured cluster with an archiver and vizor",
           pytest_suite("soak", "test/stress/soak/soak_test.py", *STEPS, timeout_s=10800), ("e2e",)),
 ]
@@ -458,9 +466,8 @@ def run_jobs(jobs, begin):
 
 def build_preset(preset, targets):
     """Returns a failed Result, or None if the build succeeded. Ninja shows the progress."""
-    steps = [["cmake", "--build", "--preset", preset, "--target", *targets]]
-    if not (REPOSITORY / "build" / preset / "build.ninja").exists():
-        steps.insert(0, ["cmake", "--preset", preset, "--log-level=WARNING"])
+    steps = [["cmake", "--preset", preset, "--log-level=WARNING"],
+             ["cmake", "--build", "--preset", preset, "--target", *targets]]
     if all(subprocess.run(step, cwd=REPOSITORY, check=False).returncode == 0 for step in steps):
         return None
     return Result(f"build_{preset}", 0, "The compiler's errors are above.", failed=1)

@@ -1,4 +1,4 @@
-# Runs both tiers on every change, and the four groups every night (docs/internals/testing.md).
+# Runs both tiers on every change, the short one also on Arm, and the four groups every night (docs/internals/testing.md).
 name: test
 
 on:
@@ -18,14 +18,19 @@ jobs:
       fail-fast: false
       matrix:
         debian: ["12"]
+        runner: [ubuntu-24.04]
         group: >-
           ${{ fromJSON((github.event_name == 'push' || github.event_name == 'pull_request')
           && '[""]' || '["sanitizers", "compatibility", "packaging", "simulation"]') }}
         include:
           - debian: "13"
+            runner: ubuntu-24.04
             group: ""
-    name: ${{ matrix.group || 'CI tests' }} on Debian ${{ matrix.debian }}
-    runs-on: ubuntu-24.04
+          - debian: "12"
+            runner: ubuntu-24.04-arm
+            group: short
+    name: ${{ matrix.group || 'CI tests' }} on Debian ${{ matrix.debian }} (${{ matrix.runner }})
+    runs-on: ${{ matrix.runner }}
     timeout-minutes: 180
     container:
       image: debian:${{ matrix.debian }}
@@ -44,7 +49,7 @@ jobs:
           path: ${{ env.CCACHE_DIR }}
           key: ccache-${{ matrix.debian }}-${{ matrix.group }}-${{ github.sha }}
           restore-keys: ccache-${{ matrix.debian }}-${{ matrix.group }}-
-      - uses: mamba-org/setup-micromamba@v2 # It provides Kubernetes and Helm.
+      - uses: mamba-org/setup-micromamba@v2 # It provides Kubernetes, Helm and environment.yml's packages.
         if: matrix.group == 'compatibility' || matrix.group == 'packaging'
         with:
           micromamba-binary-path: /usr/local/bin/micromamba

@@ -1,0 +1,1 @@
+"""Builds and tests graftd on other systems than this one."""
