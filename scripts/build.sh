@@ -2,7 +2,7 @@
 # Builds the images raft-demo, raft-client, vizor, chaos, graftd-etcd and graftd-demo. If the registries
 # are reachable, also builds logstash-http and pulls log-pilot.
 # Usage: scripts/build.sh [--base IMAGE] [--binary PATH] [--only-ours]
-#   --base IMAGE    the base image (default: debian:bookworm-slim); see scripts/base-image.sh
+#   --base IMAGE    an image of Debian 12 (default: debian:bookworm-slim); see scripts/base-image.sh
 #   --binary PATH   use this graftd, built on Debian 12, instead of compiling it in the image
 #   --only-ours     skip logstash-http and log-pilot
 set -eu
@@ -29,7 +29,7 @@ find_docker build || exit 1
 copy=
 if [ -n "$binary" ]; then
   [ -x "$binary" ] || { echo "build: $binary is not an executable file" >&2 && exit 1; }
-  copy=container/offline/graftd
+  copy=container/offline/graftd.copy
   trap 'rm -f "$copy"' EXIT
   cp "$binary" "$copy"
   strip "$copy" 2>/dev/null || true

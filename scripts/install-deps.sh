@@ -91,6 +91,8 @@ MESSAGE
 [ "$(uname -s)" = Linux ] || fail "graftd builds only on Linux, and this system is $(uname -s)."
 # That compiler cannot use the system's libraries (cmake/libraries.cmake).
 if compiler=$(command -v "${CXX:-c++}") && [ -d "${compiler%/*}/../conda-meta" ]; then
+  [ -e "${compiler%/*}/../include/boost/json.hpp" ] ||
+    fail "$compiler belongs to a conda environment without graftd's libraries; deactivate that environment."
   exit 0
 fi
 # Debian 12 has glibc 2.36. Systems with an earlier one also have an earlier GCC, CMake or Boost.

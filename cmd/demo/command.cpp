@@ -103,7 +103,7 @@ void print_instructions(Demo& demo, const std::string& leader, std::ostream& out
   out << fmt::format("\n{} is the leader of {} node{}. ", leader, count, count == 1 ? "" : "s");
   if (demo.needs_token()) {
     out << "The nodes listen only on loopback.\n"
-           "If this is a container, get a shell in it with `docker exec -it NAME bash`.\n";
+           "If this is a container, get a shell with `docker exec -it -u graftd NAME bash`.\n";
   }
   out << "To use the cluster from another terminal, paste:\n\n";
   for (const std::string& variable : cli::process_env_var_names()) {
@@ -266,10 +266,11 @@ void add_demo_command(cli::Command& graftd) {
                "delay elections by up to 10 s, which is slow enough to watch");
   std::string& address = command.make_state<std::string>();
   command
-      .option("addr",
-              address,
-              "listen address of the web UI (default 127.0.0.1:8090); beyond loopback, as in a "
-              "container, anyone can watch, and changes need the token in the printed link")
+      .option(
+          "addr",
+          address,
+          "listen address of the web UI (default 127.0.0.1:8090); a container needs 0.0.0.0:PORT, "
+          "where anyone can watch, and changes need the token in the printed link")
       .placeholder("HOST:PORT");
   command.option("assets", options.assets_directory, "serve the web UI from this directory")
       .placeholder("DIR")

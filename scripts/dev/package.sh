@@ -2,7 +2,8 @@
 # Builds graftd_VERSION_ARCH.deb and the debug symbol package graftd-dbgsym in build/package. The files
 # in container/debian define their contents.
 # Usage: scripts/dev/package.sh [--binary PATH]
-#   --binary PATH   package this graftd, built on Debian 12 and not stripped, instead of compiling it
+#   --binary PATH   package this graftd instead of compiling it; it must be built on Debian 12 with the
+#                   preset artifacts, and not be stripped
 set -eu
 repository=$(cd "$(dirname "$0")/../.." && pwd)
 cd "$repository"

@@ -137,7 +137,7 @@ std::optional<http::Response> check_sender(const Impl& server, const http::Reque
   }
   if (server.options.is_demo && !server.options.startup_token.empty()) {
     return http::json_error(403,
-                            "forbidden",
+                            "link_required",
                             "this demo listens beyond loopback, so every change needs its token; "
                             "use the whole link that it printed at startup");
   }

@@ -365,6 +365,12 @@ class TestSteps:
         killed = self.daemon.curl(*kill, "-H", f"X-Graftd-Startup-Token: {token}", "http://127.0.0.1:8090/api/command")
         assert "killed node1" in json.loads(killed)["output"], killed
 
+        log = self.daemon.docker("logs", "demo")
+        shell = re.search(r"`(docker exec .*)`", log)[1].replace("-it ", "").replace("NAME", "demo").split()
+        pasted = "\n".join(re.findall(r"(?m)^  ((?:export|graftd) [^\r\n]*)", log))
+        assert "graftd chaos pause" in pasted, log
+        self.daemon.run(*shell, "-ec", pasted)
+
         guide = (REPOSITORY / "docs/operations/docker.md").read_text()
         commands = re.search(r"(?s)### Testing a program.*?```shell\n(.*?)```", guide)[1]
         self.daemon.docker("exec", "-u", "graftd", "demo", "graftd", "chaos", "restart", "node1", "-vizor", link)

@@ -42,6 +42,10 @@ def test_nothing_is_installed_in_a_conda_environment(tmp_path):
     (tmp_path / "conda-meta").mkdir()
     (tmp_path / "bin").mkdir()
     programs = {"getconf": "echo glibc 2.28", "dpkg-query": "exit 1"}
+    unrelated = run_with(tmp_path / "bin", programs, "scripts/demo.sh")
+    assert unrelated.returncode == 1 and "deactivate that environment" in unrelated.stderr
+    (tmp_path / "include/boost").mkdir(parents=True)
+    (tmp_path / "include/boost/json.hpp").touch()
     assert run_with(tmp_path / "bin", programs, "scripts/install-deps.sh", "test", "machines").returncode == 0
 
 
