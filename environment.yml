@@ -6,6 +6,7 @@ channels: [conda-forge, nodefaults]
 dependencies:
   # Tools
   - gxx >=15
+  - binutils
   - cmake >=4
   - ninja
   - ccache

@@ -15,6 +15,10 @@ target_link_libraries(graftd_test_settings INTERFACE doctest::doctest)
 target_compile_options(graftd_test_settings INTERFACE ${graftd_cold_options})
 # Omits the try block around each CHECK, so an exception fails the whole test case.
 target_compile_definitions(graftd_test_settings INTERFACE DOCTEST_CONFIG_SUPER_FAST_ASSERTS)
+# With clang 22 and later, doctest would name each test by its line, which is not unique in a unity build.
+if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 22)
+  target_compile_options(graftd_test_settings INTERFACE -DDOCTEST_COUNTER=__COUNTER__ -Wno-c2y-extensions)
+endif()
 
 add_library(graftd_test_main OBJECT harness/main.cpp)
 target_link_libraries(graftd_test_main PRIVATE graftd_settings graftd_test_settings)

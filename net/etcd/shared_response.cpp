@@ -1,5 +1,6 @@
 #include "net/etcd/shared_response.hpp"
 
+#include "core/base/ensure.hpp"
 #include "net/etcd/json.hpp"
 
 #include <fmt/format.h>
@@ -37,7 +38,8 @@ std::string encode_field(const SharedField& field, WireFormat format, const Prot
   append_protobuf_varint(bytes, static_cast<std::size_t>(field.number << 3 | length_delimited));
   append_protobuf_varint(bytes, size);
   bytes.reserve(bytes.size() + size);
-  value.AppendToString(&bytes);
+  const bool fits = value.AppendToString(&bytes);
+  ensure(fits, "one key or event is below protobuf's limit of 2 GiB");
   return bytes;
 }
 

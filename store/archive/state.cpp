@@ -71,7 +71,9 @@ std::vector<std::pair<LeaseId, Duration>> collect_leases(const etcd::SnapshotFil
   std::map<std::uint64_t, std::int64_t> ttls;
   base.bolt().for_each("lease", [&](auto /*id*/, std::string_view bytes) {
     etcd_records::Lease record;
-    record.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()));
+    if (!record.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
+      throw etcd::CorruptFileError("a lease cannot be decoded");
+    }
     ttls[record.id()] = record.ttl();
   });
   for (const Version* version : all.versions) {

@@ -270,7 +270,8 @@ void SnapshotWriter::add_manifest() {
   }
   std::map<std::string, std::string>& own = buckets["graftd"];
   etcd_records::Extension extension;
-  extension.ParseFromString(own["extension"]);  // SnapshotFile has checked a copied one.
+  const bool is_valid = extension.ParseFromString(own["extension"]);
+  ensure(is_valid, "SnapshotFile has checked a copied extension");
   extension.set_revision(manifest_.revisions.current.value);
   extension.set_cluster(manifest_.cluster.text);
   extension.set_time_us(manifest_.time_us);

@@ -46,9 +46,13 @@ struct StampedStore {
       Txn txn;
       txn.then_ops.emplace_back(DeleteRangeOp{prefix_range(key())});
       const Revision current = store.revisions().current;
-      kind == 0  ? apply(CompactHistory{Revision{1 + random.below(current.value)}}, second)
-      : kind < 4 ? apply(txn, second)
-                 : apply(Put{{{key(), key()}, {key(), "x"}}}, second, key());
+      if (kind == 0) {
+        apply(CompactHistory{Revision{1 + random.below(current.value)}}, second);
+      } else if (kind < 4) {
+        apply(txn, second);
+      } else {
+        apply(Put{{{key(), key()}, {key(), "x"}}}, second, key());
+      }
     }
   }
 

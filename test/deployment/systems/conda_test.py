@@ -57,7 +57,9 @@ def test_clang_accepts_the_source_with_its_own_standard_library(tmp_path):
     commands = [entry["command"] for entry in json.loads((tmp_path / "compile_commands.json").read_text())]
     assert not [command for command in commands if " /usr/include" in command]
     with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
-        assert "".join(pool.map(run, [command + " -fsyntax-only" for command in commands])) == ""
+        checks = [command.replace(" -c ", " -fsyntax-only ") + " || echo failed" for command in commands]
+        complaints = "".join(pool.map(run, checks))
+    assert not complaints, complaints
 
     del environment["CXX"]
     environment["PATH"] = os.environ["PATH"]

@@ -27,16 +27,25 @@ class SchedulerFixture {
     return account;
   }
 
+  static kv::Request request_for(const std::string& key) {
+    if (key.starts_with("large scan")) {
+      return kv::RangeRequest{.range = kv::prefix_range(key)};
+    }
+    if (key == "write") {
+      return kv::PutRequest{{{key, "v"}}};
+    }
+    if (key == "keep-alive") {
+      return kv::KeepAliveRequest{{{1}}};
+    }
+    return kv::GetRequest{key};
+  }
+
   void read(const Account& account,
             const std::string& key,
             auth::RequestPurpose purpose = auth::RequestPurpose::ordinary,
             net::Outbox* responses = nullptr) {
     scheduler_.schedule(
-        {key.starts_with("large scan")
-             ? kv::Request(kv::RangeRequest{.range = kv::prefix_range(key)})
-         : key == "write"      ? kv::Request(kv::PutRequest{{{key, "v"}}})
-         : key == "keep-alive" ? kv::Request(kv::KeepAliveRequest{{{1}}})
-                               : kv::GetRequest{key},
+        {request_for(key),
          now + std::chrono::seconds(5),
          {.op_id = {}, .account = account, .purpose = purpose, .client_deadline = client_deadline},
          [this, key](const replica::ClientResponse& response) {

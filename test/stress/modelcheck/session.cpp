@@ -34,7 +34,7 @@ Result result_of_error(std::string_view message) {
 // Fields that a later version of etcd adds are dropped, so that they do not differ from the model.
 void parse_response(const std::string& bytes, google::protobuf::Message& response) {
   if (!response.ParseFromString(bytes)) {
-    throw std::runtime_error("the response is not a valid " + response.GetTypeName());
+    throw std::runtime_error("the response is not a valid " + std::string(response.GetTypeName()));
   }
   response.DiscardUnknownFields();
 }

@@ -49,9 +49,11 @@ void Clients::submit_lease_request(Node& node, LeaseHolder holder) {
     request = std::move(grant);
   } else if (rng_.chance(600'000)) {
     // An unknown lease and a repeated one must not affect the rest of a batch.
-    request = rng_.chance(500'000)
-                  ? kv::KeepAliveRequest{{holder.lease}}
-                  : kv::KeepAliveRequest{{unknown_lease, holder.lease, holder.lease}};
+    std::vector<LeaseId> leases = {holder.lease};
+    if (!rng_.chance(500'000)) {
+      leases = {unknown_lease, holder.lease, holder.lease};
+    }
+    request.emplace<kv::KeepAliveRequest>(kv::KeepAliveRequest{std::move(leases)});
   } else {
     request = kv::RangeRequest{.range = {holder.key, holder.key + "/c"}};
   }
