@@ -28,10 +28,6 @@ Command::Command(CommandSpec spec)
     : spec_(std::move(spec)), parser_(std::make_shared<CLI::App>(spec_.summary, spec_.name)) {
   parser_->set_help_flag();
   parser_->fallthrough(!spec_.standalone);
-  // CLI11 splits an operand such as "[a,b]" if the positional is unlimited, so the positional
-  // expects a large fixed number of values instead, and TakeAll accepts fewer.
-  constexpr int operands_max = 1 << 24;
-  operands_ = parser_->add_option("OPERANDS")->expected(operands_max)->take_all()->group("");
   for (CommandSpec& command : std::exchange(spec_.commands, {})) {
     add_command(std::move(command));
   }
@@ -59,7 +55,12 @@ Flag& Command::json_flag(bool& target, const std::string& help) {
 Flag& Command::option(const std::string& name,
                       std::vector<std::string>& target,
                       const std::string& help) {
-  return add(parser_->add_option("--" + name, target, help)->take_all()->allow_extra_args(false));
+  // If the option were bound to the vector, CLI11 would read a value such as "[::1]" as a list.
+  return add(parser_->add_option("--" + name)
+                 ->description(help)
+                 ->type_name("TEXT")
+                 ->take_all()
+                 ->each([&target](const std::string& value) { target.push_back(value); }));
 }
 
 template <class Value>

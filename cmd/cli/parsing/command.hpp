@@ -191,7 +191,6 @@ class Command {
   std::list<Command> commands_;
   std::list<Flag> flags_;
   Action action_;
-  CLI::Option* operands_;  // The hidden positional option that collects all operands.
   std::vector<std::shared_ptr<void>> states_;  // The objects created by make_state().
 };
 

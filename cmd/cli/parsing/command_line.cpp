@@ -319,6 +319,7 @@ void CommandLine::parse(const std::vector<std::string>& arguments) {
     throw UsageError(missing_command_message(*command_));
   }
   values_ = translator.values();
+  operands_ = translator.operands();
   std::deque<const Command*> selected;  // The commands whose flags apply, outermost first.
   for (const Command* each = command_; each != nullptr; each = each->flag_parent()) {
     selected.push_front(each);
@@ -326,7 +327,7 @@ void CommandLine::parse(const std::vector<std::string>& arguments) {
   try {
     std::ranges::for_each(selected, [&](const Command* each) { read_environment(*each); });
     std::ranges::for_each(selected, [&](const Command* each) { read_config_file(*each); });
-    std::vector<std::string> translated = to_arguments(translator.operands());
+    std::vector<std::string> translated = to_arguments();
     std::ranges::reverse(translated);  // CLI11 consumes its arguments from the back.
     root_.parser_->parse(translated);
   } catch (const UsageError& error) {
@@ -377,7 +378,7 @@ void CommandLine::read_config_file(const Command& command) {
   values_.merge(from_file);
 }
 
-std::vector<std::string> CommandLine::to_arguments(const std::vector<std::string>& operands) const {
+std::vector<std::string> CommandLine::to_arguments() const {
   std::deque<const Command*> commands;
   for (const Command* each = command_; each != nullptr; each = each->parent()) {
     commands.push_front(each);
@@ -393,8 +394,6 @@ std::vector<std::string> CommandLine::to_arguments(const std::vector<std::string
       }
     }
   }
-  arguments.emplace_back("--");
-  arguments.insert(arguments.end(), operands.begin(), operands.end());
   return arguments;
 }
 
@@ -418,7 +417,7 @@ int CommandLine::run(const Streams& streams) const {
   }
   try {
     return owner->action_({.command = *command_,
-                           .operands = command_->operands_->results(),
+                           .operands = operands_,
                            .environment = environment_,
                            .streams = streams});
   } catch (const UsageError& error) {

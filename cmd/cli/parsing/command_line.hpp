@@ -44,8 +44,9 @@ class CommandLine {
  private:
   void read_environment(const Command& command);
   void read_config_file(const Command& command);
-  // Returns the arguments for CLI11: `COMMAND --flag=value... SUBCOMMAND... -- OPERAND...`.
-  std::vector<std::string> to_arguments(const std::vector<std::string>& operands) const;
+  // Returns the arguments for CLI11: `COMMAND --flag=value... SUBCOMMAND...`. They omit the
+  // operands, because CLI11 would read one such as "[a,b]" as a list.
+  std::vector<std::string> to_arguments() const;
   // If `message` begins with a flag that was set in the environment or the file, appends where.
   std::string with_origin(const std::string& message) const;
 
@@ -54,6 +55,7 @@ class CommandLine {
   const Command* command_;
   std::optional<HelpForm> help_;
   Values values_;
+  std::vector<std::string> operands_;
   // For each flag that was not set on the command line: "set in line 3 of node0.conf".
   std::map<std::string, std::string> origins_;
 };

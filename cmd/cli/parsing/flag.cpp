@@ -52,7 +52,9 @@ bool Flag::has_optional_value() const {
   return takes_value() && !option_.get_default_str().empty();
 }
 
-bool Flag::is_repeatable() const { return option_.get_items_expected_max() > 1; }
+bool Flag::is_repeatable() const {
+  return option_.get_multi_option_policy() == CLI::MultiOptionPolicy::TakeAll;
+}
 
 bool Flag::is_hidden() const { return option_.get_group().empty(); }
 
