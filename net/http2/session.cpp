@@ -45,13 +45,18 @@ nghttp2_mem counting_allocator(std::size_t& total) {
 
 // By default nghttp2 closes a connection after 1,000 cancellations plus 33 per second, which
 // correct clients exceed. Rapid resets are harmless instead, because canceled work stays charged to
-// the client. This is a template because only some builds of nghttp2 have the limit, whatever their
+// the client. It does the same after as many "glitches", which include the data that a correct
+// client has sent before it learns that its call was refused. FloodGuard limits useless frames
+// instead. This is a template because only some builds of nghttp2 have these limits, whatever their
 // version number.
 template <class Options>
-void disable_reset_rate_limit([[maybe_unused]] Options* options) {
+void disable_rate_limits([[maybe_unused]] Options* options) {
   constexpr std::uint64_t unlimited = std::numeric_limits<std::uint32_t>::max();
   if constexpr (requires { nghttp2_option_set_stream_reset_rate_limit(options, 0, 0); }) {
     nghttp2_option_set_stream_reset_rate_limit(options, unlimited, unlimited);
+  }
+  if constexpr (requires { nghttp2_option_set_glitch_rate_limit(options, 0, 0); }) {
+    nghttp2_option_set_glitch_rate_limit(options, unlimited, unlimited);
   }
 }
 
@@ -128,7 +133,7 @@ Session::Session(Listener& listener, std::size_t header_bytes_max) {
   nghttp2_option_set_no_auto_ping_ack(options, 1);
   nghttp2_option_set_no_auto_window_update(options, 1);
   nghttp2_option_set_no_closed_streams(options, 1);
-  disable_reset_rate_limit(options);
+  disable_rate_limits(options);
   nghttp2_mem allocator = counting_allocator(allocated_bytes_);
   nghttp2_session_server_new3(&session_, callbacks, &listener, options, &allocator);
   nghttp2_option_del(options);

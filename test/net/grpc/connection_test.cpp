@@ -62,8 +62,8 @@ class SilentCall : public Call {
 };
 
 // A call that responds to each request message. "/echo" echoes one message and finishes, "/echoes"
-// keeps echoing, and "/large" and "/large-stream" respond with a million bytes. `live_calls` counts
-// the instances.
+// keeps echoing, "/size" responds with its size, and "/large" and "/large-stream" respond with a
+// million bytes. `live_calls` counts the instances.
 class EchoCall : public Call {
  public:
   EchoCall(std::string method, std::atomic<int>& live_calls)
@@ -74,7 +74,13 @@ class EchoCall : public Call {
   ~EchoCall() override { --live_calls_; }
 
   void on_message(std::string_view message) override {
-    received_ += method_.starts_with("/large") ? std::string(1'000'000, 'x') : std::string(message);
+    if (method_.starts_with("/large")) {
+      received_.append(1'000'000, 'x');
+    } else if (method_ == "/size") {
+      received_ += std::to_string(message.size());
+    } else {
+      received_ += message;
+    }
     has_input_ = true;
     deliver();
   }
@@ -219,6 +225,21 @@ TEST_CASE("an unknown method and a missing or compressed message get an error st
   CHECK(contains(client.result(compressed).headers, "grpc-status: 13"));
 }
 
+TEST_CASE("the data of thousands of refused calls does not close the connection") {
+  GrpcServer server;
+  GrpcClient client(server.port());
+  for (int round = 0; round < 40; ++round) {
+    std::int32_t last = 0;
+    for (int call = 0; call < 50; ++call) {
+      last = client.call("/none", frame_message(std::string(20'000, 'x')));
+    }
+    REQUIRE(client.await(last));
+  }
+  const std::int32_t next = client.call("/echo", frame_message("next"));
+  REQUIRE(client.await(next));
+  CHECK(client.result(next).body == frame_message("next"));
+}
+
 TEST_CASE("invalid HTTP/2 closes its own connection and no other") {
   GrpcServer server;
   GrpcClient other(server.port());
@@ -326,7 +347,7 @@ TEST_CASE("a call whose first window does not fit is refused, and the others are
   }
   std::vector<std::int32_t> calls;
   for (int call = 0; call < 200; ++call) {
-    calls.push_back(client.call("/echo", large));
+    calls.push_back(client.call("/size", large));  // Unread echoes would fill the budget too.
   }
   const auto is_refused = [&](std::int32_t call) {
     return contains(client.result(call).headers, "grpc-status: 8");
@@ -342,7 +363,7 @@ TEST_CASE("a call whose first window does not fit is refused, and the others are
   std::size_t served = 0;
   for (const std::int32_t call : calls) {
     REQUIRE(client.await(call));
-    served += client.result(call).body == large ? 1U : 0U;
+    served += client.result(call).body == frame_message("100000") ? 1U : 0U;
   }
   CHECK(served > 50);
   CHECK(server.budget->stats().evictions.memory == 0);
