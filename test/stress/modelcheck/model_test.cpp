@@ -72,9 +72,11 @@ TEST_CASE("reads in a transaction see its writes, but nested compares do not") {
     success { request_range { key:'a' range_end:'d' count_only:true } } })");
   CHECK(execution.response.response_txn().responses(2).response_range().count() == 2);
   REQUIRE(execution.events.size() == 2);
-  CHECK(execution.events[0].kv().ShortDebugString() == R"(key: "c" mod_revision: 7)");
-  CHECK(execution.events[1].kv().ShortDebugString() ==
-        R"(key: "a" create_revision: 2 mod_revision: 7 version: 3 value: "new")");
+  CHECK(execution.events[0].kv().SerializeAsString() ==
+        parse<pb::KeyValue>("key:'c' mod_revision:7").SerializeAsString());
+  CHECK(execution.events[1].kv().SerializeAsString() ==
+        parse<pb::KeyValue>("key:'a' create_revision:2 mod_revision:7 version:3 value:'new'")
+            .SerializeAsString());
 }
 
 }  // namespace

@@ -50,7 +50,8 @@ COMMANDS = [
     ("chaos partition node1 -on node0", "partition between node0 and node1"),
     ("chaos split node0", "partition between node0 and node1"),
     ("client members remove node1", ""),
-    ("chaos doctor || [[ $? = [34] ]]", "netem"),  # Exit code 3 means no privilege, and 4 no kernel support.
+    # Exit code 3 means no privilege, and 4 no kernel support. Without tc, netem cannot be tried.
+    ("chaos doctor || [[ $? = [34] ]]", "netem|there is no tc command"),
     ("chaos corrupt 1% -dev lo -force -dry-run", "netem .* corrupt 1%"),
     ("chaos rate 1mbit -dev lo -force -dry-run", "netem .* rate 1mbit"),
     ("chaos delay 1ms -on node0", "delay"),
