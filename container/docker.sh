@@ -34,12 +34,15 @@ container_is_running() {
   [ "$(run_docker container inspect -f '{{.State.Running}}' "$1" 2>/dev/null)" = true ]
 }
 container_exists() { run_docker container inspect "$1" >/dev/null 2>&1; }
+# A container with a name such as logstash may be another project's, unless it is in the demo's network.
+container_is_ours() {
+  [ "$(run_docker container inspect -f '{{.HostConfig.NetworkMode}}' "$1" 2>/dev/null)" = "$network" ]
+}
 
 # shellcheck disable=SC2034 # Used by the scripts that source this file.
 default_base=docker.io/library/debian:bookworm-slim
 # shellcheck disable=SC2034
 log_pilot_image=registry.cn-hangzhou.aliyuncs.com/acs/log-pilot:0.9.5-filebeat
-# shellcheck disable=SC2034
 network=mynet
 # The targets of container/Dockerfile.
 # shellcheck disable=SC2034

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Creates the Docker network mynet and starts vizor, which reads the logs of the labeled containers.
-# Containers that are already running are left unchanged. scripts/stop.sh removes everything.
+# Containers that are already running are left unchanged. scripts/stop.sh removes them.
 # Usage: scripts/run.sh [--nodes] [--logstash] [--port N]
 #   --nodes      also start three nodes: node0, node1 and node2. Their logs contain keys and values,
 #                and they accept `graftd chaos ... -on NODE`
@@ -40,6 +40,10 @@ run_docker network inspect "$network" >/dev/null 2>&1 || run_docker network crea
 start() {
   local name=$1
   shift
+  if container_exists "$name" && ! container_is_ours "$name"; then
+    echo "run: another container is named $name; rename it with: docker rename $name NEW_NAME" >&2
+    exit 1
+  fi
   container_is_running "$name" && return 0
   ! container_exists "$name" || run_docker rm -f "$name" >/dev/null
   run_docker run -d --net "$network" --name "$name" -h "$name" \

@@ -18,7 +18,7 @@ case "${1:-}" in
 esac
 find_docker stop || exit 1
 for name in node0 node1 node2 raft-cli log-pilot logstash vizor; do
-  container_exists "$name" || continue
+  container_is_ours "$name" || continue
   run_docker stop -t 5 "$name" >/dev/null 2>&1 || true
   # This fails for a container that was started with --rm, which Docker removes by itself.
   run_docker "${remove[@]}" "$name" >/dev/null 2>&1 || true

@@ -14,6 +14,13 @@ namespace graftd::chaos {
 namespace {
 
 const Process& verified_process(Host& host, const Node& node) {
+  // The kernel ignores the signals that process 1 gets from its own namespace; see kill(2).
+  if (node.local && node.local->process.pid == 1) {
+    throw Error(ExitCode::unsupported,
+                fmt::format("{} is process 1 of this container, which cannot be signaled from "
+                            "inside; use `docker kill`, `docker pause` or `docker unpause`",
+                            node.name));
+  }
   if (node.local) {
     return node.local->process;
   }
@@ -26,7 +33,8 @@ const Process& verified_process(Host& host, const Node& node) {
   }
   throw Error(ExitCode::not_found,
               fmt::format("no process that you may signal listens at {} on this machine; for a "
-                          "container, run the command inside it: docker exec NAME graftd chaos ...",
+                          "container, run the command inside it as the node's user: docker exec -u "
+                          "graftd NAME graftd chaos ...",
                           address));
 }
 

@@ -278,6 +278,11 @@ void add_demo_command(cli::Command& graftd) {
   command.set_action([&options, &address](const cli::Invocation& invocation) {
     if (!address.empty()) {
       options.address = cli::parse_address_flag("-addr", address, port_default);
+      // The web UI recognizes the events of the nodes by their source address.
+      if (!cli::is_ip_address(options.address->host) && options.address->host != "localhost") {
+        throw cli::UsageError(fmt::format(
+            "-addr: \"{}\" is a name; use an IP address, such as 0.0.0.0", options.address->host));
+      }
     }
     return run_demo(options, invocation);
   });

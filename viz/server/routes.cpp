@@ -455,6 +455,12 @@ http::Response Server::Impl::handle_metrics() const {
 }
 
 void Server::Impl::handle_ingest(http::Request request, const http::Responder& respond) {
+  // A demo's nodes lack its token, because they show their flags to every viewer.
+  if (options.is_demo &&
+      !http::is_local_host(request.remote, {to_string(HostPort{options.host, options.port})})) {
+    return respond(
+        http::json_error(403, "forbidden", "the demo accepts events only from its own machine"));
+  }
   const std::string* encoding = request.header("content-encoding");
   IngestWorker::Job job{.body = std::move(request.body),
                         .encoding = encoding == nullptr ? std::string() : *encoding,

@@ -82,7 +82,17 @@ TEST_CASE("a process that is not a graftd node is not signaled") {
   CHECK(shell({"kill", "-on", "node:127.0.0.1:8090"}) == 6);
   shell.host.listening = {};
   CHECK(shell({"kill", "-on", "node:127.0.0.1:11000"}) == 5);
-  CHECK(testing::contains(shell.err, "docker exec NAME graftd chaos"));
+  CHECK(testing::contains(shell.err, "docker exec -u graftd NAME graftd chaos"));
+  CHECK(shell.host.signals.empty());
+}
+
+TEST_CASE("process 1 of a container is not reported as killed or paused") {
+  SignalShell shell;
+  shell.host.listening.front().process.pid = 1;
+  for (const char* action : {"kill", "pause"}) {
+    CHECK(shell({action, "-on", "node:127.0.0.1:11000"}) == 4);
+    CHECK(testing::contains(shell.err, std::string("`docker ") + action));
+  }
   CHECK(shell.host.signals.empty());
 }
 

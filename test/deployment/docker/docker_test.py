@@ -21,7 +21,7 @@ IMAGES = ("raft-demo", "raft-client", "vizor", "chaos", "graftd-etcd", "graftd-d
 NODE_FLAGS = ("--net", "mynet", "--cap-add=NET_ADMIN", "--label", "aliyun.logs.catalina=stdout")
 LOG_PILOT_IMAGE = "registry.cn-hangzhou.aliyuncs.com/acs/log-pilot:0.9.5-filebeat"
 LINES = 100_000
-DEBIAN_MB = 0  # What debootstrap installs, without documentation and caches.
+DEBIAN_MB = 74  # What debootstrap installs, without documentation and caches.
 
 
 def wait_until(description, condition, deadline_s=30.0):
@@ -362,6 +362,7 @@ class TestSteps:
         neighbor = ["run", "--rm", "raft-client", "curl", "-s", "-w", " %{http_code}", "-H", "Host: localhost:8090"]
         assert self.daemon.docker(*neighbor, *kill, f"http://{address}:8090/api/command").endswith(" 403")
         assert self.daemon.docker(*neighbor, f"http://{address}:11000/v1/status", check=False) == " 000"
+        assert self.daemon.docker(*neighbor, "-d", "{}", f"http://{address}:8090/ingest").endswith(" 403")
         killed = self.daemon.curl(*kill, "-H", f"X-Graftd-Startup-Token: {token}", "http://127.0.0.1:8090/api/command")
         assert "killed node1" in json.loads(killed)["output"], killed
 
@@ -393,6 +394,19 @@ class TestSteps:
         with pytest.raises(Failed, match="apt-get could not install"):
             self.daemon.docker("build", "-f", f"{tmp_path}/container/Dockerfile", f"--build-arg=BASE={BASE_IMAGE}",
                                str(tmp_path))
+
+    def test_18_the_scripts_leave_other_containers_alone(self):
+        self.daemon.docker("run", "-d", "--name", "logstash", BASE_IMAGE, "sleep", "999")
+        self.daemon.docker("create", "--name", "node1", BASE_IMAGE, "true")
+        with pytest.raises(Failed, match="docker rename node1 NEW_NAME"):
+            self.daemon.script("run.sh", "--nodes")
+        self.daemon.docker("rename", "node1", "other")
+        self.daemon.script("run.sh", "--nodes")
+        wait_until("a leader in vizor", lambda: self.state().get("leader"), 120)
+        with pytest.raises(Failed, match="process 1 of this container"):
+            self.daemon.docker("exec", "-u", "graftd", "node0", "graftd", "chaos", "kill", "node0")
+        self.daemon.script("stop.sh")
+        assert sorted(self.daemon.docker("ps", "-a", "--format", "{{.Names}}").split()) == ["logstash", "other"]
 
     def event_count(self):
         """Returns the number of events that vizor has recorded."""

@@ -81,15 +81,19 @@ TEST_CASE("an unknown host name yields an error with the reason") {
 
 TEST_CASE("the number of hanging lookups is limited, and lookups work again once they finish") {
   BlockedDns dns;
-  int rejected = 0;
-  for (int i = 0; i < 40; ++i) {
+  const auto is_rejected = [&] {
     const auto result = resolve_host("node0", 11000, 0s, dns.resolver());
     REQUIRE(result.has_error());
-    rejected += result.error().message == "too many DNS lookups are in progress" ? 1 : 0;
+    return result.error().message == "too many DNS lookups are in progress";
+  };
+  // The thread of an earlier test's lookup may not have ended yet, and counts until it has.
+  const auto deadline = std::chrono::steady_clock::now() + 20s;
+  for (int hanging = 0; hanging < 32;) {
+    REQUIRE(std::chrono::steady_clock::now() < deadline);
+    hanging += is_rejected() ? 0 : 1;
   }
-  CHECK(rejected == 8);
+  CHECK(is_rejected());
   dns.release.set_value();
-  const auto deadline = std::chrono::steady_clock::now() + 10s;
   while (resolve_host("node0", 11000, 10s, dns.resolver()).has_error()) {
     REQUIRE(std::chrono::steady_clock::now() < deadline);
   }

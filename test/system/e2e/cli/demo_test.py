@@ -214,6 +214,17 @@ class WithProgram(unittest.TestCase):
                 with socket.socket() as probe:
                     self.assertNotEqual(probe.connect_ex(("127.0.0.2", int(endpoint.split(":")[1]))), 0)
 
+    @in_own_network
+    def test_beyond_loopback_only_its_own_nodes_send_events(self):
+        for address in ("192.0.2.1", "192.0.2.2"):
+            subprocess.run(["ip", "address", "add", address, "dev", "lo"], check=True)
+        for host in ("0.0.0.0", "[::]", "192.0.2.1"):
+            script = """curl -s -w ' %{http_code}' --interface 192.0.2.2 -d '{}' 192.0.2.1:9000/ingest
+                until curl -s 192.0.2.1:9000/api/events | grep -q role.change; do sleep 0.1; done"""
+            result = run_script(script, "-nodes", "1", "-addr", f"{host}:9000")
+            self.assertEqual((result.returncode, result.stdout[-4:]), (0, b" 403"), host)
+        self.assertIn(b"use an IP address", run_script("true", "-addr", "example:9000").stderr)
+
     def test_an_address_on_loopback_needs_no_token_and_is_never_replaced_by_another(self):
         port = Ports.allocate()
         with idle_demo("-nodes", "1", "-addr", f":{port}") as demo:
