@@ -348,6 +348,7 @@ TEST_CASE("another program's clsact qdisc causes a conflict and is kept") {
 
 TEST_CASE("doctor reports this kernel's support correctly and changes nothing") {
   run_kernel_test([](NetnsShell& shell) {
+    skip_on_error(NetnsShell::run("tc qdisc show"), "running tc");
     const std::string before = NetnsShell::output("tc qdisc show; ip link; nft list ruleset");
     const int code = shell.chaos({"doctor"});
     const std::string after = NetnsShell::output("tc qdisc show; ip link; nft list ruleset");

@@ -392,8 +392,8 @@ class TestSteps:
             shutil.copytree(REPOSITORY / name, tmp_path / name)
         shutil.copy(graftd(), tmp_path / "container/offline/graftd")
         with pytest.raises(Failed, match="apt-get could not install"):
-            self.daemon.docker("build", "-f", f"{tmp_path}/container/Dockerfile", f"--build-arg=BASE={BASE_IMAGE}",
-                               str(tmp_path))
+            self.daemon.docker("build", "--force-rm", "-f", f"{tmp_path}/container/Dockerfile",
+                               f"--build-arg=BASE={BASE_IMAGE}", str(tmp_path))
 
     def test_18_the_scripts_leave_other_containers_alone(self):
         self.daemon.docker("run", "-d", "--name", "logstash", BASE_IMAGE, "sleep", "999")

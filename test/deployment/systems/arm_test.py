@@ -7,7 +7,7 @@ import shlex
 
 import pytest
 
-from deployment.systems.root import Root, assert_no_warning
+from deployment.systems.root import USER, Root, assert_no_warning
 
 pytestmark = pytest.mark.without_graftd
 
@@ -17,7 +17,8 @@ LIBRARIES = ("libboost1.81-dev libboost-json1.81-dev libsqlite3-dev libspdlog-de
              "libprotobuf-dev libnghttp2-dev libcrypt-dev libxxhash-dev libjemalloc-dev libyaml-cpp-dev")
 
 # graftd starts itself, so the kernel must know the emulator. Since Linux 6.7, a user namespace can have its own
-# binfmt_misc, which leaves the machine's unchanged.
+# binfmt_misc, which leaves the machine's unchanged. Its root has no other users to switch to, so the tests run as the
+# ordinary user again, in a nested namespace.
 EMULATE = """
 mount -t binfmt_misc none /proc/sys/fs/binfmt_misc
 cat /usr/lib/binfmt.d/qemu-aarch64.conf >/proc/sys/fs/binfmt_misc/register
@@ -33,6 +34,9 @@ graftd client get color
 graftd client leader
 """
 
+# qemu makes up /proc/self/stat, and does not pass on the socket option SO_TIMESTAMPNS.
+NOT_EMULATED = "process metrics report the start time*,request latency includes the time spent waiting*"
+
 
 @pytest.fixture(scope="module")
 def emulate():
@@ -45,7 +49,11 @@ def emulate():
         cmake --preset release -D CMAKE_SYSTEM_NAME=Linux -D CMAKE_SYSTEM_PROCESSOR=aarch64 \\
           -D CMAKE_CXX_COMPILER=aarch64-linux-gnu-g++
         cmake --build --preset release --target graftd graftd_unit_tests graftd_scenarios"""))
-    return lambda script: root.run("unshare --map-root-user --mount bash -ec " + shlex.quote(EMULATE + script))
+
+    def run(script):
+        as_user = f"unshare --map-user={USER} --map-group={USER} bash -ec {shlex.quote(script)}"
+        return root.run("unshare --map-root-user --mount bash -ec " + shlex.quote(EMULATE + as_user))
+    return run
 
 
 def test_a_cluster_survives_the_loss_of_its_leader(emulate):
@@ -59,6 +67,7 @@ def test_the_scenarios_pass(emulate):
 
 
 def test_the_unit_tests_pass(emulate):
-    emulate("""cd build/release
+    emulate(f"""cd build/release
         printf '%s\\n' test/*_test test/*/*/*_test |
-          xargs -P "$(nproc)" -I PROGRAM env PROGRAM --test-suite-exclude=slow,timing""")
+          xargs -P "$(nproc)" -I PROGRAM env PROGRAM --test-suite-exclude=slow,timing \\
+            '--test-case-exclude={NOT_EMULATED}' """)
