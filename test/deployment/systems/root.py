@@ -11,7 +11,8 @@ from harness import REPOSITORY
 
 SYSTEMS = REPOSITORY / "build" / "systems"
 USER = 1000
-TREE = "/home/user/graftd"
+HOME = "/home/user"  # Inside the throwaway system.
+TREE = f"{HOME}/graftd"
 
 # Unlike chroot, pivot_root lets the processes inside create user namespaces.
 ENTER = """
@@ -55,7 +56,7 @@ class Root:
         """Runs a shell script in the copy of the tree, shows its output, and returns it. Fails if the script does."""
         command = ["unshare", "--mount", "sh", "-ec", ENTER, "-", self.path,
                    "setpriv", f"--reuid={user}", f"--regid={user}", "--clear-groups",
-                   "env", "-i", f"--chdir={TREE}", f"PATH={path}", "HOME=/home/user", "LANG=C.UTF-8",
+                   "env", "-i", f"--chdir={TREE}", f"PATH={path}", f"HOME={HOME}", "LANG=C.UTF-8",
                    "bash", "-ec", script]
         lines = []
         with subprocess.Popen(command, env={"PATH": "/usr/sbin:/usr/bin", "SHARED": " ".join(map(str, self.shared))},
