@@ -94,13 +94,15 @@ def command_lines(text):
     """Yields the arguments of each graftd invocation in `text`, up to the next shell operator."""
     for words in shell_words(text):
         arguments = None
-        for word in [*words, ";"]:
+        for previous, word in zip(["", *words], [*words, ";"]):
             if SHELL_OPERATOR.match(word):
                 if arguments:
                     yield arguments
                 arguments = None
             elif arguments is not None:
                 arguments.append(word)
+            elif previous == "-u":
+                continue  # This is the user graftd.
             elif word == "graftd" or word.endswith("/graftd"):
                 arguments = []
             elif word in IMAGES:

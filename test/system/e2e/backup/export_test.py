@@ -200,14 +200,22 @@ class Salvage(ExportTestCase):
                 self.assertEqual(missing, ["logged004"] if offset > first_salt else [])
                 self.assertEqual(len(losses), len(missing), losses)
 
+    def killed_node_with_two_segments(self):
+        """Returns a node whose keys are only in its log. Its first snapshot and segment begin in a random order."""
+        for _ in range(20):
+            node = self.start(1)
+            self.pairs = write_keys(node, "older", 10)
+            while not os.path.exists(node.data_file("raft2.db")):
+                self.pairs["filler"] = "x" * 300_000
+                node.put("filler", self.pairs["filler"])
+            self.pairs |= write_keys(node, "newer", 10)
+            node.kill()
+            if not os.path.exists(node.data_file("values-000001")):
+                return node
+        raise AssertionError("each node has begun a snapshot")
+
     def test_the_entries_of_both_log_segments_are_read(self):
-        node = self.start(1)
-        self.pairs = write_keys(node, "older", 10)
-        while not os.path.exists(node.data_file("raft2.db")):
-            self.pairs["filler"] = "x" * 300_000
-            node.put("filler", self.pairs["filler"])
-        self.pairs |= write_keys(node, "newer", 10)
-        node.kill()
+        node = self.killed_node_with_two_segments()
         self.export(node)
         self.assertEqual(self.exported_pairs(), self.pairs)
         for name, key in (("raft.db-wal", "older004"), ("raft2.db-wal", "newer004")):

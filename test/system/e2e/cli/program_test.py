@@ -48,4 +48,4 @@ class Program(unittest.TestCase):
         for name in ("OpenSSL", "nghttp2", "SQLite", "zlib", "protobuf", "Boost", "xxHash"):
             self.assertRegex("\n".join(lines), rf"(?m)^{name} \d+\.\d+")
         self.assertEqual({library["name"] for library in version["libraries"] if library["linkage"] == "dynamic"},
-                         {"OpenSSL", "nghttp2", "SQLite", "libxcrypt"})
+                         {"OpenSSL", "nghttp2", "SQLite", "libxcrypt", "fmt"})
