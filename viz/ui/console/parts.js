@@ -16,7 +16,7 @@ const ERROR_TITLES = {
   no_store: "There is no store to read",
   unauthenticated: "Sign in to the cluster, or open the link that vizor printed at startup",
   compacted: "The history no longer reaches that far back",
-  link_required: "Open the link that was printed at startup",
+  link_required: "Open the link that vizor printed at startup",
   forbidden: "You do not have the permission for this",
   certificate_required: "The cluster requires a client certificate. " +
     "Open the link that vizor printed at startup",
