@@ -8,7 +8,7 @@ if(NOT EXISTS ${conda_prefix}/conda-meta)
 endif()
 if(DEFINED CACHE{GRAFTD_CONDA_PREFIX} AND NOT GRAFTD_CONDA_PREFIX STREQUAL conda_prefix)
   message(FATAL_ERROR "This build uses another compiler and other libraries, because a conda environment was "
-                      "activated or deactivated since. To build anew, run: rm -r ${PROJECT_BINARY_DIR}")
+                      "activated or deactivated since. To build again, run: rm -r ${PROJECT_BINARY_DIR}")
 endif()
 set(GRAFTD_CONDA_PREFIX "${conda_prefix}" CACHE INTERNAL "The conda environment of this build, if any")
 if(conda_prefix)

@@ -21,7 +21,7 @@ IMAGES = ("raft-demo", "raft-client", "vizor", "chaos", "graftd-etcd", "graftd-d
 NODE_FLAGS = ("--net", "mynet", "--cap-add=NET_ADMIN", "--label", "aliyun.logs.catalina=stdout")
 LOG_PILOT_IMAGE = "registry.cn-hangzhou.aliyuncs.com/acs/log-pilot:0.9.5-filebeat"
 LINES = 100_000
-DEBIAN_MB = 74  # What debootstrap installs, without documentation and caches.
+DEBIAN_MB = 74  # The size of a minimal Debian, without documentation and caches.
 
 
 def wait_until(description, condition, deadline_s=30.0):
