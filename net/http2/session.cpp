@@ -45,10 +45,10 @@ nghttp2_mem counting_allocator(std::size_t& total) {
 
 // By default nghttp2 closes a connection after 1,000 cancellations plus 33 per second, which
 // correct clients exceed. Rapid resets are harmless instead, because canceled work stays charged to
-// the client. It does the same after as many "glitches", which include the data that a correct
-// client has sent before it learns that its call was refused. FloodGuard limits useless frames
-// instead. This is a template because only some builds of nghttp2 have these limits, whatever their
-// version number.
+// the client. nghttp2 also closes a connection after as many "glitches", which include the data
+// that a correct client has sent before it learns that its call was refused. FloodGuard limits the
+// frames that carry no request instead. This is a template because only some builds of nghttp2 have
+// these limits, whatever their version number.
 template <class Options>
 void disable_rate_limits([[maybe_unused]] Options* options) {
   constexpr std::uint64_t unlimited = std::numeric_limits<std::uint32_t>::max();
