@@ -240,7 +240,7 @@ struct MessageEvent {
   bool accepted = false;          // AppendEntriesReply: whether the request succeeded.
   bool granted = false;           // RequestVoteReply: whether the vote was granted.
   bool pre_vote = false;
-  std::string result;  // Received messages only: "ok", "stale-term" or "mismatch".
+  std::string result;  // Received messages only; see event::MessageReceive::result.
 };
 
 // A `snap.end` or `snap.install` event: the node has written a snapshot or installed one from the

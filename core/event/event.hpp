@@ -149,7 +149,9 @@ struct MessageReceive {
   MessageId id;
   Term message_term;  // The term that the message carried.
   MessageFields fields;
-  std::string_view result;  // "ok", "stale-term" or "mismatch" (the log consistency check failed).
+  // "ok", "stale-term", "stale-incarnation" (a reply whose sender has restarted since) or
+  // "mismatch" (the log consistency check failed).
+  std::string_view result;
   // The time until the next election timeout if the message reset the timer, otherwise -1.
   std::int64_t election_timeout_us = -1;
 };

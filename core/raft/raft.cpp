@@ -415,10 +415,13 @@ void Raft::record_receive(StepContext& ctx, const Message& message, bool resets_
   if (!recorder_.is_full_trace() || !is_traced(message.body)) {
     return;
   }
-  std::string_view result = message.term < term() ? "stale-term" : "ok";
-  if (const auto* append = std::get_if<AppendRequest>(&message.body);
-      append != nullptr && message.term >= term() &&
-      log_.term_at(append->prev_index) != append->prev_term) {
+  const auto* append = std::get_if<AppendRequest>(&message.body);
+  std::string_view result = "ok";
+  if (message.term < term()) {
+    result = "stale-term";
+  } else if (is_reply_from_old_incarnation(message)) {
+    result = "stale-incarnation";
+  } else if (append != nullptr && log_.term_at(append->prev_index) != append->prev_term) {
     result = "mismatch";
   }
   recorder_.record_as_cause(
