@@ -3,6 +3,7 @@
 #include "core/base/overloaded.hpp"
 #include "core/event/json_line.hpp"
 #include "viz/json_value.hpp"
+#include "viz/raft/lessons/state.hpp"
 #include "viz/raft/lessons/wording.hpp"
 
 #include <fmt/format.h>
@@ -18,119 +19,12 @@ using boost::json::object;
 using scenarios::Loss;
 using scenarios::Packet;
 
-constexpr std::size_t sentences_max = 60;
-// A step with more sentences than this is long.
-constexpr std::size_t short_step_sentences_max = 4;
 constexpr std::size_t diagram_items_max = 600;
 constexpr std::size_t calls_shown_max = 20;
 
 const std::string checked_cluster = "scenario";
 
-// Returns a text such as "S1’s AppendEntries to S2".
-std::string name_message(const raft::Message& message) {
-  return fmt::format(
-      "{}’s {} to {}", message.from.text, word_message(message).title, message.to.text);
-}
-
-std::string word_loss(const raft::Message& message, Loss loss) {
-  const std::string subject = name_message(message);
-  switch (loss) {
-    case Loss::dropped:
-      return subject + " is dropped.";
-    case Loss::link_cut:
-      return fmt::format(
-          "The link is cut, so {}’s messages to {} are lost.", message.from.text, message.to.text);
-    case Loss::receiver_down:
-      return fmt::format("{} is down, so the messages to it are lost.", message.to.text);
-    case Loss::wrong_storage_id:
-      return subject + " is discarded: a server with a wiped disk is another server.";
-  }
-  return "";
-}
-
 }  // namespace
-
-// ---- StepReport ----
-
-void StepReport::begin_step() {
-  on_idle();
-  sentences_.clear();
-  losses_.clear();
-}
-
-boost::json::array StepReport::to_json() const {
-  const bool is_long = sentences_.size() > short_step_sentences_max;
-  boost::json::array texts;
-  for (const Sentence& sentence : sentences_) {
-    if (!is_long || !sentence.is_routine) {
-      texts.push_back(viz::string_value(sentence.text));
-    }
-  }
-  if (texts.empty() && is_long) {
-    texts.emplace_back("No term, role, log or commit index changes.");
-  }
-  return texts;
-}
-
-void StepReport::add(std::string text, bool is_routine) {
-  if (text.empty() || (is_routine && sentences_.size() > short_step_sentences_max)) {
-    return;
-  }
-  sentences_.push_back({std::move(text), is_routine});
-  if (sentences_.size() > sentences_max) {
-    sentences_.pop_front();
-  }
-}
-
-void StepReport::on_event(const event::Event& event) {
-  add(word_event(event), std::holds_alternative<event::Progress>(event.body));
-}
-
-void StepReport::on_send(const Packet& packet) {
-  const raft::Message& message = packet.message;
-  const auto* reply = std::get_if<raft::AppendReply>(&message.body);
-  if (packet.is_copy) {
-    add(fmt::format("The network duplicates {}.", name_message(message)));
-  } else if (reply != nullptr && !reply->accepted && reply->match != Index{}) {
-    about_sent_.push_back(
-        fmt::format("{} rejects the request: its entry {} is missing or from another term.",
-                    message.from.text,
-                    reply->match.value));
-  }
-}
-
-void StepReport::on_delivery(const Packet& packet) {
-  const raft::Message& message = packet.message;
-  add(fmt::format(
-          "{} receives {}’s {}.", message.to.text, message.from.text, word_message(message).title),
-      true);
-}
-
-void StepReport::on_loss(const Packet& packet, Loss loss) {
-  std::string text = word_loss(packet.message, loss);
-  if (losses_.insert(text).second) {
-    about_sent_.push_back(std::move(text));
-  }
-}
-
-void StepReport::on_hold(const Packet& packet) {
-  add(fmt::format("The network delays {}.", name_message(packet.message)));
-}
-
-void StepReport::on_crash(const NodeId& id) {
-  add(fmt::format("{} crashes, and loses all that was only in its memory.", id.text));
-}
-
-void StepReport::on_pause(Duration duration) {
-  add(fmt::format("{} ms pass, in which no server receives a heartbeat or any other message.",
-                  std::chrono::ceil<std::chrono::milliseconds>(duration).count()));
-}
-
-void StepReport::on_idle() {
-  for (std::string& text : std::exchange(about_sent_, {})) {
-    add(std::move(text));
-  }
-}
 
 // ---- Diagram ----
 
@@ -144,6 +38,7 @@ boost::json::array Diagram::to_json() const {
 }
 
 void Diagram::add(object item) {
+  item["round"] = round_;
   items_.push_back(std::move(item));
   if (items_.size() <= diagram_items_max) {
     return;
@@ -176,13 +71,39 @@ void Diagram::on_event(const event::Event& event) {
   }
 }
 
+// Returns true if the message repeats an earlier one of the shown step.
+bool Diagram::replace_repetition(const Packet& packet) {
+  const raft::MessageBody& body = packet.message.body;
+  const bool is_append = std::holds_alternative<raft::AppendRequest>(body) ||
+                         std::holds_alternative<raft::AppendReply>(body);
+  if (round_ == 0 || !is_append || packet.is_copy) {
+    return false;
+  }
+  const auto [latest, is_first] = repetitions_.emplace(digest_of_content(packet.message), 0);
+  if (is_first) {
+    return false;
+  }
+  const std::uint64_t replaced = std::exchange(latest->second, packet.number);
+  if (replaced != 0) {
+    std::erase_if(items_,
+                  [&](const object& item) { return viz::get_uint(item, "message") == replaced; });
+  }
+  return true;
+}
+
 void Diagram::on_send(const Packet& packet) {
+  const MessageWording wording = word_message(packet.message);
+  const bool is_repeated = replace_repetition(packet);
   about_sent_.push_back({{"type", "send"},
                          {"message", packet.number},
                          {"from", packet.message.from.text},
                          {"to", packet.message.to.text},
                          {"kind", raft::kind_name(packet.message.body)},
-                         {"label", packet.is_copy ? "copy" : word_message(packet.message).label}});
+                         {"label", packet.is_copy ? "copy" : wording.label},
+                         {"is_repeated", is_repeated}});
+  if (wording.is_positive) {
+    about_sent_.back()["is_positive"] = *wording.is_positive;
+  }
 }
 
 void Diagram::on_delivery(const Packet& packet) {
@@ -215,7 +136,8 @@ boost::json::array ClientLog::to_json() const {
     calls.push_back(object{{"request", viz::string_value(word_request(call->second.request))},
                            {"node", call->second.node.text},
                            {"result", viz::string_value(call->second.result)},
-                           {"reason", viz::string_value(call->second.reason)}});
+                           {"reason", viz::string_value(call->second.reason)},
+                           {"is_stale", call->second.is_stale}});
   }
   return calls;
 }
@@ -229,10 +151,26 @@ void ClientLog::on_event(const event::Event& event) {
 void ClientLog::on_request(const NodeId& id, kv::RequestId request_id, const kv::Request& request) {
   Call& call = calls_[request_id];
   call = {request, id};
+  if (const auto* get = std::get_if<kv::GetRequest>(&request)) {
+    call.acknowledged = acknowledged_[get->key];
+  }
+  if (std::holds_alternative<kv::DeleteRequest>(request) ||
+      std::holds_alternative<kv::TxnRequest>(request)) {
+    has_deleted_ = true;
+  }
   if (down_.contains(id)) {
     call.result = "refused";
     call.reason = id.text + " is down";
   }
+}
+
+bool ClientLog::is_stale(const Call& call, const kv::Response& response) const {
+  if (const auto* found = std::get_if<kv::GetResponse>(&response)) {
+    return found->mod_revision < call.acknowledged.revision &&
+           found->value.view() != call.acknowledged.value;
+  }
+  return std::holds_alternative<kv::NotFound>(response) &&
+         call.acknowledged.revision != Revision{} && !has_deleted_;
 }
 
 void ClientLog::on_response(kv::RequestId request_id, const kv::Response& response) {
@@ -240,6 +178,16 @@ void ClientLog::on_response(kv::RequestId request_id, const kv::Response& respon
   ResponseWording wording = word_response(call.request, response);
   call.result = std::move(wording.result);
   call.reason = std::move(wording.reason);
+  call.is_stale = is_stale(call, response);
+  digest_ += static_cast<std::uint32_t>(digest_of(call.result, {request_id.value}).value);
+  const auto* put = std::get_if<kv::PutRequest>(&call.request);
+  const auto* applied = std::get_if<kv::AppliedResponse>(&response);
+  if (put != nullptr && applied != nullptr) {
+    const kv::PutOp& pair = put->pairs.front();
+    if (Write& latest = acknowledged_[pair.key]; latest.revision < applied->revision) {
+      latest = {applied->revision, std::string(pair.value.view())};
+    }
+  }
 }
 
 void ClientLog::on_crash(const NodeId& id) {
@@ -250,6 +198,21 @@ void ClientLog::on_crash(const NodeId& id) {
       call.reason = id.text + " crashed before it responded";
     }
   }
+}
+
+// ---- Removals ----
+
+void Removals::on_event(const event::Event& event) {
+  const auto* change = std::get_if<event::ConfigurationChange>(&event.body);
+  if (change == nullptr || change->phase != "committed" || change->index <= index_) {
+    return;
+  }
+  for (const auto& [id, member] : members_.members) {
+    removed_.insert(id);
+  }
+  index_ = change->index;
+  members_ = change->configuration;
+  std::erase_if(removed_, [&](const NodeId& id) { return members_.contains(id); });
 }
 
 // ---- InvariantChecks ----

@@ -17,46 +17,19 @@
 
 namespace graftd::lessons {
 
-// Reports in sentences what has happened in the latest step.
-class StepReport final : public scenarios::Observer {
- public:
-  // Forgets the sentences so far.
-  void begin_step();
-  // Returns the step's last sentences. A long step omits the routine ones, such as the arrival of a
-  // message.
-  boost::json::array to_json() const;
-
-  void on_event(const event::Event& event) override;
-  void on_send(const scenarios::Packet& packet) override;
-  void on_delivery(const scenarios::Packet& packet) override;
-  void on_loss(const scenarios::Packet& packet, scenarios::Loss loss) override;
-  void on_hold(const scenarios::Packet& packet) override;
-  void on_crash(const NodeId& id) override;
-  void on_pause(Duration duration) override;
-  void on_idle() override;
-
- private:
-  struct Sentence {
-    std::string text;
-    bool is_routine = false;
-  };
-
-  void add(std::string text, bool is_routine = false);
-
-  std::deque<Sentence> sentences_;
-  // The sentences about the messages that a server has just sent. They follow those of its events.
-  std::vector<std::string> about_sent_;
-  std::set<std::string> losses_;  // Each is reported once per step.
-};
-
 // Records the latest contents of the message diagram in the order in which they happened:
 //
-//   {"type": "send", "message", "from", "to", "kind", "label"}
+//   {"type": "send", "message", "from", "to", "kind", "label", "is_positive", "is_repeated"}
 //   {"type": "arrival" or "loss", "message"}
 //   {"type": "role", "node", "term", "role"}     The role may be "down".
 //   {"type": "mark", "node", "label", "is_bad"}
+//
+// Each item also has its "round", which is 0 before the shown step. Of the heartbeats and replies
+// that the shown step repeats, only the first and the latest remain.
 class Diagram final : public scenarios::Observer {
  public:
+  void begin_round() { ++round_; }
+
   // Returns the items. They begin with each server's role at that time.
   boost::json::array to_json() const;
 
@@ -75,20 +48,28 @@ class Diagram final : public scenarios::Observer {
 
   void set_role(const NodeId& id, Role role);
   void add(boost::json::object item);
+  bool replace_repetition(const scenarios::Packet& packet);
 
   std::deque<boost::json::object> items_;
   // The items about the messages that a server has just sent. They follow those of its events.
   std::vector<boost::json::object> about_sent_;
   std::map<NodeId, Role> roles_;
   std::map<std::string, boost::json::object> roles_before_items_;
+  // The number of the latest repetition of each message content, or 0 if it was sent only once.
+  std::map<std::uint32_t, std::uint64_t> repetitions_;
+  std::uint64_t round_ = 0;
 };
 
 // Records the requests of clients and their responses.
 class ClientLog final : public scenarios::Observer {
  public:
-  // Returns {"request", "node", "result", "reason"} for the latest requests, oldest first. The
-  // result is empty while the client waits.
+  // Returns {"request", "node", "result", "reason", "is_stale"} for the latest requests, oldest
+  // first. The result is empty while the client waits. A read is stale if it has missed a write
+  // that was acknowledged before it began.
   boost::json::array to_json() const;
+
+  // Returns a digest of all results, in any order.
+  std::uint32_t digest() const { return digest_; }
 
   void on_event(const event::Event& event) override;
   void on_request(const NodeId& id, kv::RequestId request_id, const kv::Request& request) override;
@@ -96,15 +77,40 @@ class ClientLog final : public scenarios::Observer {
   void on_crash(const NodeId& id) override;
 
  private:
+  struct Write {
+    Revision revision;
+    std::string value;
+  };
+
   struct Call {
     kv::Request request;
     NodeId node;
     std::string result{};
     std::string reason{};
+    Write acknowledged{};  // For a read, the key's latest write when the read began.
+    bool is_stale = false;
   };
+
+  bool is_stale(const Call& call, const kv::Response& response) const;
 
   std::map<kv::RequestId, Call> calls_;
   std::set<NodeId> down_;
+  std::map<std::string, Write> acknowledged_;  // By key.
+  bool has_deleted_ = false;  // A client has requested a delete, so any key may rightly be missing.
+  std::uint32_t digest_ = 0;
+};
+
+// Finds the servers whose removal is committed. Such a server may never learn of it.
+class Removals final : public scenarios::Observer {
+ public:
+  const std::set<NodeId>& removed() const { return removed_; }
+
+  void on_event(const event::Event& event) override;
+
+ private:
+  Index index_;  // That of the latest committed configuration, which is `members_`.
+  Configuration members_;
+  std::set<NodeId> removed_;
 };
 
 // Feeds the events, and the writes and linearizable reads of clients, to vizor's checker.

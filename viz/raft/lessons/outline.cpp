@@ -1,9 +1,8 @@
 #include "viz/raft/lessons/outline.hpp"
 
-#include "viz/json_value.hpp"
+#include "viz/raft/lessons/line_error.hpp"
 
-#include <boost/json/array.hpp>
-
+#include <algorithm>
 #include <map>
 #include <string_view>
 
@@ -11,55 +10,68 @@ namespace graftd::lessons {
 
 namespace {
 
-// The narration of one block.
-struct Narration {
-  std::map<std::string, std::string> texts = {
-      {"Title", ""}, {"Source", ""}, {"Note", ""}, {"Predict", ""}};
-  std::string comments;
-  boost::json::array answers;
-  std::size_t right_answers = 0;
+using scenarios::Line;
+
+// The prose of one block, without the headings.
+struct Prose {
+  std::map<std::string, std::vector<Line>> lines = {{"#", {}},
+                                                    {"Title", {}},
+                                                    {"Source", {}},
+                                                    {"Note", {}},
+                                                    {"Predict", {}},
+                                                    {"Goal", {}},
+                                                    {"Hint", {}},
+                                                    {"Cannot", {}}};
+  std::vector<Answer> answers;
   std::size_t last_question_line = 0;
+
+  // Consecutive lines form one paragraph, and an empty line ends it.
+  std::string text_of(const std::string& heading) const {
+    std::string text;
+    for (const Line& line : lines.at(heading)) {
+      if (!text.empty() && !text.ends_with('\n')) {
+        text += line.text.empty() ? "\n\n" : " ";
+      }
+      text += line.text;
+    }
+    return text;
+  }
 };
 
-// Consecutive lines form one paragraph, and an empty line ends it.
-void append_line(std::string& text, std::string_view line) {
-  if (!text.empty() && !text.ends_with('\n')) {
-    text += line.empty() ? "\n\n" : " ";
-  }
-  text += line;
-}
-
-void add_prose(Narration& narration, const scenarios::Line& line) {
+void add_prose(Prose& prose, const Line& line) {
   const std::string_view text = line.text;
   if (text.empty() || text.front() == '#') {
-    return append_line(narration.comments, scenarios::trim(text.substr(text.empty() ? 0 : 1)));
+    const std::string comment(scenarios::trim(text.substr(text.empty() ? 0 : 1)));
+    return prose.lines.at("#").push_back({line.number, comment});
   }
   const std::size_t colon = text.find(':');
   const std::string heading(colon == std::string_view::npos ? "" : text.substr(0, colon));
-  const std::string_view rest = scenarios::trim(text.substr(colon + 1));
+  const std::string rest(scenarios::trim(text.substr(colon + 1)));
   if (heading == "Right" || heading == "Wrong") {
-    narration.answers.push_back(
-        boost::json::object{{"text", viz::string_value(rest)}, {"is_right", heading == "Right"}});
-    narration.right_answers += heading == "Right" ? 1U : 0U;
-  } else if (narration.texts.contains(heading)) {
-    append_line(narration.texts.at(heading), rest);
+    prose.answers.push_back({rest, heading == "Right"});
+  } else if (prose.lines.contains(heading)) {
+    prose.lines.at(heading).push_back({line.number, rest});
   } else {
     throw LineError(line.number,
                     "a line with a capital letter must begin with Title:, Source:, Note:, "
-                    "Predict:, Right: or Wrong:; narration begins with #, and commands are written "
-                    "in small letters");
+                    "Predict:, Right:, Wrong:, Goal:, Hint: or Cannot:; narration begins with #, "
+                    "and commands are written in small letters");
   }
   if (heading == "Predict" || heading == "Right" || heading == "Wrong") {
-    narration.last_question_line = line.number;
+    prose.last_question_line = line.number;
   }
 }
 
-void validate_question(const Narration& narration, bool is_first_step) {
-  const std::size_t line = narration.last_question_line;
+auto count_right_answers(const Prose& prose) {
+  return std::ranges::count(prose.answers, true, &Answer::is_right);
+}
+
+void validate_question(const Prose& prose, bool is_first_step) {
+  const std::size_t line = prose.last_question_line;
   if (line == 0) {
     return;
   }
-  if (narration.texts.at("Predict").empty() || narration.right_answers != 1) {
+  if (prose.text_of("Predict").empty() || count_right_answers(prose) != 1) {
     throw LineError(line,
                     "a question needs a line with Predict:, and exactly one line with Right:");
   }
@@ -70,33 +82,76 @@ void validate_question(const Narration& narration, bool is_first_step) {
   }
 }
 
+// Takes the answers out of `prose`, because they are the exercise's reasons.
+Exercise take_exercise(Prose& prose) {
+  const std::vector<Line>& goal = prose.lines.at("Goal");
+  if (prose.answers.empty() || count_right_answers(prose) > 1) {
+    throw LineError(goal.front().number,
+                    "an exercise needs the reasons that it offers for \"It cannot\"; add lines "
+                    "with Wrong:, and one with Right: if the goal cannot be reached");
+  }
+  const std::vector<Line>& question = prose.lines.at("Predict");
+  prose.last_question_line = question.empty() ? 0 : question.back().number;
+  return {.goal = {goal.begin(), goal.end()},
+          .hint = prose.text_of("Hint"),
+          .reasons = std::exchange(prose.answers, {})};
+}
+
+void reject_misplaced_setup(const Prose& prose) {
+  for (const char* heading : {"Goal", "Hint"}) {
+    if (!prose.lines.at(heading).empty()) {
+      throw LineError(
+          prose.lines.at(heading).front().number,
+          "a goal and its hint belong in the first step, before the commands of the setup");
+    }
+  }
+}
+
+void choose_reason(std::optional<Exercise>& exercise, const Line& line) {
+  if (exercise) {
+    const auto reason = std::ranges::find(exercise->reasons, line.text, &Answer::text);
+    if (reason != exercise->reasons.end()) {
+      exercise->chosen_reason = *reason;
+      return;
+    }
+  }
+  throw LineError(line.number,
+                  "Cannot: is a student's answer to an exercise, and must repeat one of its lines "
+                  "with Right: or Wrong:");
+}
+
 }  // namespace
 
-boost::json::object make_outline(const scenarios::Script& script) {
-  std::string title;
-  std::string source;
-  boost::json::array steps;
+Outline make_outline(const scenarios::Script& script) {
+  Outline outline;
   for (const scenarios::Block& block : script) {
-    Narration narration;
-    for (const scenarios::Line& line : block.prose) {
-      add_prose(narration, line);
+    Prose prose;
+    for (const Line& line : block.prose) {
+      add_prose(prose, line);
     }
-    validate_question(narration, steps.empty());
-    title += narration.texts.at("Title");
-    source += narration.texts.at("Source");
-    if (block.commands.empty() && narration.comments.empty() && narration.answers.empty()) {
-      continue;
+    if (outline.steps.empty() && !block.commands.empty() && !prose.lines.at("Goal").empty()) {
+      outline.exercise = take_exercise(prose);
+    } else {
+      reject_misplaced_setup(prose);
     }
-    steps.push_back(
-        boost::json::object{{"last_line", block.last_line},
-                            {"text", viz::string_value(narration.comments)},
-                            {"note", viz::string_value(narration.texts.at("Note"))},
-                            {"question", viz::string_value(narration.texts.at("Predict"))},
-                            {"answers", std::move(narration.answers)}});
+    validate_question(prose, outline.steps.empty());
+    for (const Line& line : prose.lines.at("Cannot")) {
+      choose_reason(outline.exercise, line);
+    }
+    outline.title += prose.text_of("Title");
+    outline.source += prose.text_of("Source");
+    Step step{.commands = block.commands,
+              .last_line = block.last_line,
+              .text = prose.text_of("#"),
+              .note = prose.text_of("Note"),
+              .question = prose.text_of("Predict"),
+              .answers = std::move(prose.answers)};
+    if (!step.commands.empty() || !step.text.empty() || !step.answers.empty() ||
+        !prose.lines.at("Cannot").empty()) {
+      outline.steps.push_back(std::move(step));
+    }
   }
-  return {{"title", viz::string_value(title)},
-          {"source", viz::string_value(source)},
-          {"steps", std::move(steps)}};
+  return outline;
 }
 
 }  // namespace graftd::lessons

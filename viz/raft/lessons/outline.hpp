@@ -1,36 +1,50 @@
 #pragma once
 
+#include "viz/raft/lessons/goal.hpp"
 #include "viz/raft/scenarios/script.hpp"
 
-#include <boost/json/object.hpp>
-
-#include <cstddef>
-#include <stdexcept>
+#include <optional>
 #include <string>
+#include <vector>
+
+// The narration of a script. docs/reference/scenarios.md describes its lines. A text is empty if
+// the script has no line for it.
 
 namespace graftd::lessons {
 
-// An error in one line of a script. what() is meant for the script's author.
-class LineError : public std::runtime_error {
- public:
-  LineError(std::size_t line, const std::string& message)
-      : std::runtime_error(message), line_(line) {}
-
-  // Returns the number of the line, counting from 1.
-  std::size_t line() const { return line_; }
-
- private:
-  std::size_t line_;
+// A line with "Right:" or "Wrong:".
+struct Answer {
+  std::string text;
+  bool is_right = false;
 };
 
-// Returns the narration of a script, with one step for each block that has commands or text:
-//
-//   {"title", "source", "steps": [{"last_line", "text", "note", "question", "answers"}]}
-//
-// `text` is made of the block's comments, with an empty line between paragraphs. The other strings
-// come from the lines that begin with "Title:", "Source:", "Note:" and "Predict:", and are empty
-// without them. `answers` has {"text", "is_right"} for each line with "Right:" or "Wrong:". Throws
-// LineError for any other heading, and for a question without exactly one right answer.
-boost::json::object make_outline(const scenarios::Script& script);
+// A block that has commands or text.
+struct Step {
+  std::vector<scenarios::Line> commands;
+  std::size_t last_line = 0;
+  std::string text;  // The comments, with an empty line between paragraphs.
+  std::string note;
+  std::string question;
+  std::vector<Answer> answers;
+};
+
+// What makes a script an exercise. Its first step is the setup, and the others are a solution.
+struct Exercise {
+  std::vector<Condition> goal;  // All must hold at once.
+  std::string hint;
+  std::vector<Answer> reasons;  // For "It cannot". None is right if the goal can be reached.
+  std::optional<Answer> chosen_reason{};  // From the last line with "Cannot:".
+};
+
+struct Outline {
+  std::string title;
+  std::string source;
+  std::vector<Step> steps;
+  std::optional<Exercise> exercise;
+};
+
+// Returns the outline of `script`. Throws LineError for an unknown heading, and for an incomplete
+// question or exercise.
+Outline make_outline(const scenarios::Script& script);
 
 }  // namespace graftd::lessons

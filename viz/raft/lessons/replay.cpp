@@ -1,229 +1,190 @@
 #include "viz/raft/lessons/replay.hpp"
 
-#include "core/raft/raft.hpp"
-#include "core/replica/requests/request_tracer.hpp"
 #include "viz/json_value.hpp"
-#include "viz/raft/lessons/observers.hpp"
-#include "viz/raft/lessons/wording.hpp"
-#include "viz/raft/scenarios/commands.hpp"
-#include "viz/raft/sim/describe.hpp"
+#include "viz/raft/lessons/outline.hpp"
+#include "viz/raft/lessons/rounds.hpp"
+#include "viz/raft/lessons/state.hpp"
+#include "viz/raft/scenarios/broadcast.hpp"
 #include "viz/raft/sim/violation.hpp"
 
-#include <fmt/format.h>
-
-#include <array>
+#include <algorithm>
 
 namespace graftd::lessons {
 
 namespace {
 
 namespace json = boost::json;
+using scenarios::CommandKind;
 
-constexpr std::uint64_t keys_shown_max = 8;
+// Lists the contents of the messages that a step delivers, as long as it does nothing else. The
+// page compares these lists to find out whether a student has taken a step by hand.
+struct Deliveries final : scenarios::Observer {
+  std::optional<json::array> digests;
 
-// Passes everything on to each observer of the replay.
-struct Observers final : scenarios::Observer {
-  StepReport step;
-  Diagram diagram;
-  ClientLog clients;
-  InvariantChecks checks;
-
-  void on_clear() override { *this = {}; }
-
-  void on_event(const event::Event& event) override { notify(&Observer::on_event, event); }
-
-  void on_send(const scenarios::Packet& packet) override { notify(&Observer::on_send, packet); }
-
-  void on_delivery(const scenarios::Packet& packet) override {
-    notify(&Observer::on_delivery, packet);
+  void before_command(CommandKind kind) {
+    if (kind != CommandKind::delivery && kind != CommandKind::inspection) {
+      digests.reset();
+    }
   }
 
-  void on_loss(const scenarios::Packet& packet, scenarios::Loss loss) override {
-    notify(&Observer::on_loss, packet, loss);
+  void before_delivery(const scenarios::Packet& packet) override {
+    if (digests) {
+      digests->push_back(digest_of_content(packet.message));
+    }
   }
 
-  void on_hold(const scenarios::Packet& packet) override { notify(&Observer::on_hold, packet); }
-
-  void on_request(const NodeId& id, kv::RequestId request_id, const kv::Request& request) override {
-    notify(&Observer::on_request, id, request_id, request);
-  }
-
-  void on_response(kv::RequestId request_id, const kv::Response& response) override {
-    notify(&Observer::on_response, request_id, response);
-  }
-
-  void on_crash(const NodeId& id) override { notify(&Observer::on_crash, id); }
-
-  void on_pause(Duration duration) override { notify(&Observer::on_pause, duration); }
-
-  void on_idle() override { notify(&Observer::on_idle); }
-
-  void notify(auto method, const auto&... arguments) {
-    for (Observer* observer : std::array<Observer*, 4>{&step, &diagram, &clients, &checks}) {
-      (observer->*method)(arguments...);
+  void on_loss(const scenarios::Packet&, scenarios::Loss loss) override {
+    if (loss == scenarios::Loss::dropped) {
+      digests.reset();
     }
   }
 };
 
-json::object entry_to_json(const Entry& entry) {
-  std::string content = word_entry(replica::summarize_entry(entry));
-  std::string details = content;
-  if (is_configuration_entry(entry.payload)) {
-    details += " " + sim::describe(decode_configuration_entry(entry.payload).value());
-  }
-  return {{"term", entry.term.value},
-          {"content", viz::string_value(content)},
-          {"details", viz::string_value(details)}};
-}
+// Checks the goal of an exercise after each event, until it is met.
+class GoalCheck final : public scenarios::Observer {
+ public:
+  explicit GoalCheck(History& history) : history_(history) {}
 
-// Returns what survives a crash. While writes are held, a running server has more in its memory.
-json::object disk_to_json(const sim::Disk& disk) {
-  json::array entries;
-  for (const Entry& entry : disk.entries()) {
-    entries.push_back(entry_to_json(entry));
-  }
-  return {{"role", "down"},
-          {"term", disk.hard_state().term.value},
-          {"vote", disk.hard_state().vote.value_or(NodeId{}).text},
-          {"snapshot", disk.snapshot().position.index.value},
-          {"base", disk.base().index.value},
-          {"entries", std::move(entries)}};
-}
+  bool has_begun() const { return !goal_.empty(); }
 
-std::string role_of(const raft::Raft& raft, const NodeId& id) {
-  const Member* member = raft.configuration().find(id);
-  if (raft.role() != RaftRole::follower) {
-    return std::string(name_of(raft.role()));
-  }
-  if (member == nullptr) {
-    return "no member";
-  }
-  return member->role == MemberRole::learner ? "learner" : "follower";
-}
-
-json::array store_to_json(const kv::StateMachine& store) {
-  json::array pairs;
-  const kv::RangeOp all{.range = kv::prefix_range(""), .limit = keys_shown_max};
-  for (const kv::KeyValue& kv : store.range(all).kvs) {
-    pairs.push_back(viz::string_value(fmt::format("{}={}", kv.key, kv.versioned.value.view())));
-  }
-  return pairs;
-}
-
-json::object memory_to_json(const scenarios::ScenarioCluster& cluster, const NodeId& id) {
-  const replica::Replica& replica = cluster.replica_of(id);
-  const raft::Raft& raft = replica.raft();
-  json::array entries;
-  for (Index i = raft.log().base().index.next(); raft.log().contains(i); i = i.next()) {
-    entries.push_back(entry_to_json(raft.log().at(i)));
-  }
-  json::object progress;
-  for (const NodeId& peer : cluster.node_ids()) {
-    if (const raft::Progress* known = raft.progress_of(peer)) {
-      progress[peer.text] = {{"match", known->match().value}, {"next", known->next().value}};
+  // Throws LineError if the goal is invalid for this cluster, or is met already.
+  void begin(std::vector<Condition> goal) {
+    goal_ = std::move(goal);
+    if (holds()) {
+      throw LineError(goal_.front().line().number,
+                      "the setup already meets the goal; change one of them");
     }
   }
-  const raft::Raft::ElectionTimer timer = raft.election_timer();
-  return {{"role", role_of(raft, id)},
-          {"term", raft.term().value},
-          {"vote", raft.vote().value_or(NodeId{}).text},
-          {"snapshot", raft.snapshot_position().index.value},
-          {"base", raft.log().base().index.value},
-          {"entries", std::move(entries)},
-          {"commit", raft.commit_index().value},
-          {"leader", raft.leader().value_or(NodeId{}).text},
-          {"votes", raft.votes_granted().size()},
-          {"quorum", raft::quorum_size(raft.configuration().voters().size())},
-          {"timer_us", (timer.due - timer.start).count()},
-          {"timer_elapsed_us", (cluster.clock_of(id) - timer.start).count()},
-          {"progress", std::move(progress)},
-          {"store", store_to_json(replica.store())}};
-}
 
-json::array servers_to_json(const scenarios::ScenarioCluster& cluster) {
-  json::array servers;
-  for (const NodeId& id : cluster.node_ids()) {
-    json::object server =
-        cluster.is_running(id) ? memory_to_json(cluster, id) : disk_to_json(cluster.disk_of(id));
-    server["name"] = id.text;
-    servers.push_back(std::move(server));
-  }
-  return servers;
-}
-
-json::array messages_to_json(const scenarios::ScenarioCluster& cluster) {
-  json::array messages;
-  for (const scenarios::Packet& packet : cluster.network.in_flight()) {
-    const MessageWording wording = word_message(packet.message);
-    json::array fields;
-    for (const auto& [name, value] : wording.fields) {
-      fields.push_back(json::array{name, viz::string_value(value)});
+  void on_idle() override {
+    if (has_begun() && !history_.is_goal_met && holds()) {
+      history_.is_goal_met = true;
+      history_.report.add({{"The goal", "@ is reached."}});
     }
-    json::object message{{"name", packet.name()},
-                         {"from", packet.message.from.text},
-                         {"to", packet.message.to.text},
-                         {"kind", raft::kind_name(packet.message.body)},
-                         {"title", wording.title},
-                         {"label", wording.label},
-                         {"summary", wording.summary},
-                         {"fields", std::move(fields)},
-                         {"age_us", (cluster.now() - packet.sent_at).count()}};
-    if (wording.is_positive) {
-      message["is_positive"] = *wording.is_positive;
+  }
+
+ private:
+  // Tests every condition, so that each can report an unknown server.
+  bool holds() const {
+    const json::array servers = servers_to_json(*history_.cluster, history_.removals.removed());
+    const json::array calls = history_.clients.to_json();
+    const auto fails = [&](const Condition& each) { return !each.holds(servers, calls); };
+    return std::ranges::count_if(goal_, fails) == 0;
+  }
+
+  History& history_;
+  std::vector<Condition> goal_;
+};
+
+json::object answer_to_json(const Answer& answer) {
+  return {{"text", viz::string_value(answer.text)}, {"is_right", answer.is_right}};
+}
+
+json::object exercise_to_json(const Exercise& exercise) {
+  const auto to_text = [](const Condition& each) { return viz::string_value(each.line().text); };
+  json::object result{{"goal", viz::to_json_array(exercise.goal, to_text)},
+                      {"hint", viz::string_value(exercise.hint)},
+                      {"reasons", viz::to_json_array(exercise.reasons, answer_to_json)}};
+  if (exercise.chosen_reason) {
+    result["chosen_reason"] = answer_to_json(*exercise.chosen_reason);
+  }
+  return result;
+}
+
+// Runs the steps of a script with all observers.
+class Runner {
+ public:
+  explicit Runner(const std::function<void(std::size_t)>& on_line) : on_line_(on_line) {
+    interpreter_.cluster().options.trace = event::TraceLevel::full;
+    all_.observers = {&rounds_,
+                      &history_,
+                      &history_.report,
+                      &history_.diagram,
+                      &history_.clients,
+                      &history_.removals,
+                      &history_.checks,
+                      &deliveries_,
+                      &goal_};
+  }
+
+  json::object run(const Outline& outline) {
+    json::array steps;
+    for (const Step& step : outline.steps) {
+      if (&step == &outline.steps.back() && !step.commands.empty()) {
+        rounds_.begin();
+      }
+      steps.push_back(run_step(step));
+      if (outline.exercise && !goal_.has_begun()) {
+        goal_.begin(outline.exercise->goal);
+      }
     }
-    messages.push_back(std::move(message));
+    json::object result = rounds_.finish();
+    result["steps"] = std::move(steps);
+    result["diagram"] = history_.diagram.to_json();
+    result["checks"] = history_.checks.finish();
+    return result;
   }
-  return messages;
-}
 
-json::array cuts_to_json(const scenarios::Network& network) {
-  json::array cuts;
-  for (const auto& [a, b] : network.cuts()) {
-    cuts.push_back(json::array{a.text, b.text});
+ private:
+  json::object run_step(const Step& step) {
+    deliveries_.digests.emplace();
+    for (const scenarios::Line& command : step.commands) {
+      on_line_(command.number);
+      try {
+        execute(command.text);
+      } catch (const scenarios::CommandError& error) {
+        throw LineError(command.number, error.what());
+      } catch (const sim::InvariantViolation& violation) {
+        throw LineError(command.number,
+                        std::string("Raft never reaches this state, because ") + violation.what());
+      }
+    }
+    json::object result{{"last_line", step.last_line},
+                        {"text", viz::string_value(step.text)},
+                        {"note", viz::string_value(step.note)},
+                        {"question", viz::string_value(step.question)},
+                        {"answers", viz::to_json_array(step.answers, answer_to_json)}};
+    if (deliveries_.digests) {
+      result["deliveries"] = *deliveries_.digests;
+      result["outcome"] = digest_of_state(interpreter_.cluster()) + history_.clients.digest();
+    }
+    return result;
   }
-  return cuts;
-}
 
-void execute(scenarios::Interpreter& interpreter, const scenarios::Line& command) {
-  try {
-    interpreter.execute(command.text);
-  } catch (const scenarios::CommandError& error) {
-    throw LineError(command.number, error.what());
-  } catch (const sim::InvariantViolation& violation) {
-    throw LineError(command.number,
-                    std::string("Raft never reaches this state, because ") + violation.what());
+  void execute(const std::string& command) {
+    const CommandKind kind = scenarios::kind_of_command(command);
+    if (goal_.has_begun() && kind != CommandKind::delivery && kind != CommandKind::control) {
+      throw scenarios::CommandError(
+          "an exercise allows only what its controls offer; use deliver, stabilize, drop, "
+          "duplicate, timeout, play, crash, start, cut, heal, put, get or local_get");
+    }
+    rounds_.before_command(kind);
+    deliveries_.before_command(kind);
+    interpreter_.execute(command);
+    all_.on_idle();
   }
-}
+
+  const std::function<void(std::size_t)>& on_line_;
+  scenarios::Broadcast all_;
+  scenarios::Interpreter interpreter_{all_};
+  History history_{interpreter_.cluster()};
+  Rounds rounds_{history_};
+  Deliveries deliveries_;
+  GoalCheck goal_{history_};
+};
 
 }  // namespace
 
 json::object replay(std::string_view script, const std::function<void(std::size_t)>& on_line) {
-  const scenarios::Script blocks = scenarios::parse_script(script);
-  json::object result = make_outline(blocks);
-  Observers observers;
-  scenarios::Interpreter interpreter(observers);
-  scenarios::ScenarioCluster& cluster = interpreter.cluster();
-  cluster.options.trace = event::TraceLevel::full;
-  for (const scenarios::Block& block : blocks) {
-    if (!block.commands.empty()) {
-      observers.step.begin_step();
-    }
-    for (const scenarios::Line& command : block.commands) {
-      on_line(command.number);
-      execute(interpreter, command);
-      observers.on_idle();
-    }
-  }
+  const Outline outline = make_outline(scenarios::parse_script(script));
+  json::object result = Runner(on_line).run(outline);
+  result["title"] = viz::string_value(outline.title);
+  result["source"] = viz::string_value(outline.source);
   result["commands"] = viz::to_json_array(scenarios::basic_command_usages(), viz::string_value);
-  result["time_us"] = cluster.now().count();
   result["latency_us"] = scenarios::ScenarioCluster::latency.count();
-  result["servers"] = servers_to_json(cluster);
-  result["messages"] = messages_to_json(cluster);
-  result["cuts"] = cuts_to_json(cluster.network);
-  result["sentences"] = observers.step.to_json();
-  result["diagram"] = observers.diagram.to_json();
-  result["calls"] = observers.clients.to_json();
-  result["checks"] = observers.checks.finish();
+  if (outline.exercise) {
+    result["exercise"] = exercise_to_json(*outline.exercise);
+  }
   return result;
 }
 

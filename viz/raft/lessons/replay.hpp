@@ -1,6 +1,6 @@
 #pragma once
 
-#include "viz/raft/lessons/outline.hpp"
+#include "viz/raft/lessons/line_error.hpp"
 
 #include <boost/json/object.hpp>
 
@@ -16,17 +16,18 @@
 // start on real replicas, and returns everything that the browser draws. Going back, a link and a
 // saved file are therefore only shorter or stored scripts, and the browser computes no Raft.
 //
-//   outline.hpp    the narration of a script
-//   observers.hpp  the past: the step's sentences, the diagram, the clients and the invariants
-//   wording.hpp    messages and events in the terms of the paper
-//   replay.hpp     the present: the servers and the messages in flight
+//   outline.hpp    the narration of a script, and goal.hpp the goal of an exercise
+//   state.hpp      the present: the servers and the messages in flight
+//   observers.hpp  the past: the diagram, the clients, the removed servers and the invariants
+//   rounds.hpp     the rounds of the last step
+//   report.hpp     the sentences of a round, from wording.hpp, arrival.hpp and sentence.hpp
 //
 // A script can abort the process or run without end, so cmd/vizor/replay_process.hpp calls replay()
 // in a child process.
 
 namespace graftd::lessons {
 
-// Runs `script`, and returns its outline and the state after its last command. The type Replay in
+// Runs `script`, and returns its outline and the rounds of its last step. The type Replay in
 // viz/ui/lessons/types.js describes the result. Calls `on_line` with the line number of each
 // command before it runs. Throws LineError for the first line that is invalid or fails.
 boost::json::object replay(std::string_view script,

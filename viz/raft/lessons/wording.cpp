@@ -22,25 +22,17 @@ std::string_view phrase_for(const Phrases& phrases, std::string_view reason) {
   return phrase == phrases.end() ? reason : phrase->second;
 }
 
-// Returns "S1", "S1 and S2", or "S1, S2 and S3".
-std::string list_names(const std::vector<NodeId>& ids) {
-  std::string text;
-  for (std::size_t i = 0; i < ids.size(); ++i) {
-    if (i > 0) {
-      text += i + 1 == ids.size() ? " and " : ", ";
-    }
-    text += ids[i].text;
+std::string list_servers(const std::vector<NodeId>& ids) {
+  std::vector<std::string> names;
+  for (const NodeId& id : ids) {
+    names.push_back(id.text);
   }
-  return text;
+  return list_names(names);
 }
 
 std::string index_range(Index first, Index last) {
   return first == last ? std::to_string(first.value)
                        : fmt::format("{}–{}", first.value, last.value);
-}
-
-std::string entry_range(Index first, Index last) {
-  return (first == last ? "entry " : "entries ") + index_range(first, last);
 }
 
 std::string word_session(const std::optional<kv::SessionKey>& key) {
@@ -75,7 +67,7 @@ struct MessageWriter {
   MessageWording operator()(const raft::VoteReply& reply) const {
     const char* verb = reply.granted ? "grants" : "refuses";
     return {reply.pre_vote ? "PreVote reply" : "RequestVote reply",
-            reply.granted ? "yes" : "no",
+            reply.granted ? "granted" : "refused",
             fmt::format("{} {} its {}.", from, verb, reply.pre_vote ? "pre-vote" : "vote"),
             {field("voteGranted", reply.granted)},
             reply.granted};
@@ -99,7 +91,7 @@ struct MessageWriter {
       const Index first = request.entries.front().index;
       const Index last = request.entries.back().index;
       wording.label = "Append " + index_range(first, last);
-      wording.summary = fmt::format("{} sends {}.", from, entry_range(first, last));
+      wording.summary = fmt::format("{} sends {}.", from, word_entries(first, last));
     }
     return wording;
   }
@@ -181,171 +173,154 @@ struct MessageWriter {
 
 // ---- Events ----
 
+// The phrases are parts of patterns; see Sentence.
 const Phrases vote_refusals = {
     {"stale-term", "the request is from an older term"},
-    {"already-voted", "it has already voted in this term"},
-    {"log-behind", "its own log is more up to date"},
-    {"leader-alive", "it is the leader, or has recently had a message from the leader"},
-    {"leader", "it is the leader"},
-    {"disk-full", "its disk is full"},
-    {"disk-busy", "its disk is still writing an earlier vote"},
-    {"forgot", "its disk was rolled back, so it may have forgotten a vote"}};
+    {"already-voted", "[it has|they have] already voted in this term"},
+    {"log-behind", "[its|their] own log[ is|s are] more up to date"},
+    {"leader-alive", "[it knows|they know] of a live leader"},
+    {"leader", "[it is the leader|they are leaders]"},
+    {"disk-full", "[its|their] disk[ is|s are] full"},
+    {"disk-busy", "[its|their] disk[ is|s are] still writing an earlier vote"},
+    {"forgot", "a disk that was rolled back may have lost a vote"}};
 
 const Phrases follower_reasons = {
-    {"message", "it has seen a higher term"},
+    {"message", "[it has|they have] seen a higher term"},
     {"leader-seen", "this term has a leader"},
-    {"pre-vote-lost", "too many servers have refused their pre-votes"},
-    {"election-lost", "too many servers have refused their votes"},
-    {"quorum-lost", "no majority has replied to it for an election timeout"},
-    {"removed", "its removal is committed"}};
+    {"pre-vote-lost", "too many have refused their pre-votes"},
+    {"election-lost", "too many have refused their votes"},
+    {"quorum-lost", "no majority has replied for an election timeout"},
+    {"removed", "[its|their] removal is committed"}};
 
 // Makes the sentence for each kind of event.
 struct EventWriter {
+  using Result = std::optional<Sentence>;
+
   const std::string& node;
   Term term;
 
-  std::string operator()(const event::NodeStart& start) const {
-    return start.restored_last.index == Index{}
-               ? fmt::format("{} starts with an empty disk.", node)
-               : fmt::format("{} starts with the term, vote and log on its disk.", node);
+  template <class... Arguments>
+  Result say(std::string_view pattern, const Arguments&... arguments) const {
+    return Sentence(node, pattern, arguments...);
   }
 
-  std::string operator()(const event::LogLine& line) const {
-    return line.level == "info" ? "" : fmt::format("{} logs: “{}”.", node, line.message);
+  Result operator()(const event::NodeStart& start) const {
+    return say(start.restored_last.index == Index{}
+                   ? "@ start[s|] with an empty disk."
+                   : "@ start[s|] with the term, vote and log on [its|their] disk[|s].");
   }
 
-  std::string operator()(const event::TimerFire& fire) const {
-    return fire.timer == "election" ? fmt::format("{}’s election timer expires.", node) : "";
+  Result operator()(const event::LogLine& line) const {
+    return line.level == "info" ? std::nullopt : say("@ log[s|]: “{0}”.", line.message);
   }
 
-  std::string operator()(const event::TermChange& change) const {
+  Result operator()(const event::TimerFire& fire) const {
+    return fire.timer == "election"
+               ? say("@ time[s|] out, and request[s|] pre-votes for term {0}.", term.next().value)
+               : std::nullopt;
+  }
+
+  Result operator()(const event::TermChange& change) const {
     return change.reason == "message"
-               ? fmt::format("{} sees term {} in a message, and adopts it.", node, change.to.value)
-               : "";
+               ? say("@ see[s|] term {0} in a message, and adopt[s|] it.", change.to.value)
+               : std::nullopt;
   }
 
-  std::string operator()(const event::RoleChange& change) const {
+  Result operator()(const event::RoleChange& change) const {
     if (change.to == "pre-candidate") {
-      return fmt::format("{} requests pre-votes, and stays in term {}.", node, term.value);
+      return std::nullopt;  // The sentence about the timer says this.
     }
     if (change.to == "candidate") {
-      return fmt::format(
-          "{} becomes a candidate in term {}, and votes for itself.", node, term.value);
+      return say(
+          "@ become[s a candidate| candidates] in term {0}, and [votes|each votes] for itself.",
+          term.value);
     }
     if (change.to == "leader") {
-      return fmt::format("{} becomes the leader of term {}. {} voted for it.",
-                         node,
-                         term.value,
-                         list_names(change.votes));
+      return say("@ become[s|] the leader of term {0}, elected by {1}.",
+                 term.value,
+                 list_servers(change.votes));
     }
-    return fmt::format(
-        "{} becomes a follower: {}.", node, phrase_for(follower_reasons, change.reason));
+    return say(fmt::format("@ become[s a follower| followers]: {}.",
+                           phrase_for(follower_reasons, change.reason)));
   }
 
-  std::string operator()(const event::Vote& vote) const {
-    const char* noun = vote.pre_vote ? "pre-vote" : "vote";
-    if (vote.candidate.text == node) {
-      return "";
+  Result operator()(const event::Vote& vote) const {
+    const std::string& candidate = vote.candidate.text;
+    if (candidate == node) {
+      return std::nullopt;
     }
     if (vote.granted) {
-      const char* reason = vote.pre_vote ? ": it has not heard from a leader recently" : "";
-      return fmt::format("{} grants {} its {}{}.", node, vote.candidate.text, noun, reason);
+      return say(vote.pre_vote
+                     ? "@ grant[s its pre-vote| their pre-votes]: [it|they] would vote for {0}."
+                     : "@ vote[s|] for {0}.",
+                 candidate);
     }
-    return fmt::format("{} refuses {} its {}: {}.",
-                       node,
-                       vote.candidate.text,
-                       noun,
-                       phrase_for(vote_refusals, vote.reason));
+    return say(fmt::format("@ refuse[s|] {{0}} [its|their] {{1}}[|s]: {}.",
+                           phrase_for(vote_refusals, vote.reason)),
+               candidate,
+               vote.pre_vote ? "pre-vote" : "vote");
   }
 
-  std::string operator()(const event::MessageReceive& receive) const {
-    // A vote request has a sentence of its own, and most elections have a surplus pre-vote.
-    const bool is_omitted =
-        receive.fields.kind.starts_with("PreVote") || receive.fields.kind == "RequestVote";
-    if (receive.result != "stale-term" || is_omitted) {
-      return "";
-    }
-    return fmt::format("{} is in term {}, and does not accept {}’s message from term {}.",
-                       node,
-                       term.value,
-                       receive.from.text,
-                       receive.message_term.value);
-  }
-
-  std::string operator()(const event::LogAppend& append) const {
-    const std::string range = entry_range(append.first, append.entries.back().index);
+  Result operator()(const event::LogAppend& append) const {
+    const std::string range = word_entries(append.first, append.entries.back().index);
     return append.entries.size() == 1
-               ? fmt::format("{} appends {}, {}.", node, range, word_entry(append.entries.front()))
-               : fmt::format("{} appends {}.", node, range);
+               ? say("@ append[s|] {0} ({1}).", range, word_entry(append.entries.front()))
+               : say("@ append[s|] {0}.", range);
   }
 
-  std::string operator()(const event::LogTruncate& truncate) const {
-    return fmt::format("{} deletes {}: the leader has another entry {}.",
-                       node,
-                       entry_range(truncate.from, truncate.old_last),
-                       truncate.from.value);
+  Result operator()(const event::LogTruncate& truncate) const {
+    return say("@ delete[s|] {0}: the leader has another entry {1}.",
+               word_entries(truncate.from, truncate.old_last),
+               truncate.from.value);
   }
 
-  std::string operator()(const event::Progress& progress) const {
-    if (progress.state == "replicate") {
-      return fmt::format("{} knows that {}’s log matches up to entry {}.",
-                         node,
-                         progress.peer.text,
-                         progress.match.value);
+  Result operator()(const event::Progress& progress) const {
+    if (progress.state != "probe") {
+      return std::nullopt;
     }
-    if (progress.state == "snapshot") {
-      return fmt::format("{} has discarded entries that {} needs, and sends a snapshot.",
-                         node,
-                         progress.peer.text);
-    }
-    return fmt::format(
-        "{} has nextIndex {} for {}.", node, progress.next.value, progress.peer.text);
+    return Sentence(
+        progress.peer.text, "{0} sets nextIndex to {1} for @.", node, progress.next.value);
   }
 
-  std::string operator()(const event::Commit& commit) const {
-    const std::string range = entry_range(commit.from.next(), commit.to);
+  Result operator()(const event::Commit& commit) const {
+    const std::string range = word_entries(commit.from.next(), commit.to);
     if (commit.source == "quorum") {
-      return fmt::format("{} commits {}: entry {} is from its own term, and a majority has it.",
-                         node,
-                         range,
-                         commit.to.value);
+      return say(
+          "@ commit[s|] {0}: a majority has entry {1}, from this term.", range, commit.to.value);
     }
-    return commit.source == "leader"
-               ? fmt::format("{} learns that the leader has committed {}.", node, range)
-               : "";
+    return commit.source == "leader" ? say("@ learn[s|] that the leader has committed {0}.", range)
+                                     : std::nullopt;
   }
 
-  std::string operator()(const event::ReadIndex&) const {
-    return fmt::format("Before the read, a majority must confirm that {} is still the leader.",
-                       node);
+  Result operator()(const event::ReadIndex&) const {
+    return say("First, a majority must confirm that @ still lead[s|].");
   }
 
-  std::string operator()(const event::SnapshotEnd& end) const {
-    return fmt::format("{} saves a snapshot as of entry {}.", node, end.position.index.value);
+  Result operator()(const event::SnapshotEnd& end) const {
+    return say("@ save[s|] a snapshot as of entry {0}.", end.position.index.value);
   }
 
-  std::string operator()(const event::LogCompact& compact) const {
-    return fmt::format("{} discards its log up to entry {}.", node, compact.to.value);
+  Result operator()(const event::LogCompact& compact) const {
+    return say("@ discard[s|] [its|their] log[|s] up to entry {0}.", compact.to.value);
   }
 
-  std::string operator()(const event::SnapshotInstall& install) const {
-    return fmt::format("{} replaces its state with {}’s snapshot as of entry {}.",
-                       node,
-                       install.from.text,
-                       install.position.index.value);
+  Result operator()(const event::SnapshotInstall& install) const {
+    return say("@ replace[s|] [its|their] state with {0}’s snapshot as of entry {1}.",
+               install.from.text,
+               install.position.index.value);
   }
 
-  std::string operator()(const event::ConfigurationChange& change) const {
+  Result operator()(const event::ConfigurationChange& change) const {
     const std::vector<NodeId> voters = change.configuration.voters();
     if (change.phase == "committed" || voters == change.old_voters) {
-      return "";
+      return std::nullopt;
     }
-    return fmt::format("For {}, the voters are now {}.", node, list_names(voters));
+    return say("For @, the voters are now {0}.", list_servers(voters));
   }
 
   template <class Other>
-  std::string operator()(const Other&) const {
-    return "";
+  Result operator()(const Other&) const {
+    return std::nullopt;
   }
 };
 
@@ -359,14 +334,37 @@ MessageWording word_message(const raft::Message& message) {
 }
 
 std::string word_entry(const event::EntrySummary& entry) {
-  static const Phrases names = {{"noop", "no-op"}, {"open-session", "session"}};
+  static const Phrases names = {
+      {"config", "members"}, {"noop", "no-op"}, {"open-session", "session"}};
   if (entry.op == "put") {
     return entry.key + "=" + entry.value;
   }
   return entry.op == "del" ? "del " + entry.key : std::string(phrase_for(names, entry.op));
 }
 
-std::string word_event(const event::Event& event) {
+std::string word_entries(Index first, Index last) {
+  return (first == last ? "entry " : "entries ") + index_range(first, last);
+}
+
+std::string word_change(const Configuration& before, const Configuration& after) {
+  for (const auto& [id, member] : before.members) {
+    if (!after.contains(id)) {
+      return "remove " + id.text;
+    }
+  }
+  for (const auto& [id, member] : after.members) {
+    const Member* old = before.find(id);
+    if (old == nullptr) {
+      return "add " + id.text;
+    }
+    if (old->role != member.role) {
+      return (member.role == MemberRole::voter ? "promote " : "demote ") + id.text;
+    }
+  }
+  return "";
+}
+
+std::optional<Sentence> word_event(const event::Event& event) {
   return std::visit(EventWriter{event.node.text, event.term}, event.body);
 }
 
@@ -381,6 +379,11 @@ std::string label_event(const event::Event& event) {
                  },
                  [](const event::TimerFire& fire) {
                    return std::string(fire.timer == "election" ? "timeout" : "");
+                 },
+                 [&](const event::Vote& vote) {
+                   const bool is_cast =
+                       vote.granted && !vote.pre_vote && vote.candidate != event.node;
+                   return is_cast ? "votes for " + vote.candidate.text : "";
                  },
                  [](const event::LogTruncate& truncate) {
                    return "deletes " + index_range(truncate.from, truncate.old_last);

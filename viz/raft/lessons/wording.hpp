@@ -3,6 +3,7 @@
 #include "core/event/event.hpp"
 #include "core/kv/request.hpp"
 #include "core/raft/message.hpp"
+#include "viz/raft/lessons/sentence.hpp"
 
 #include <optional>
 #include <string>
@@ -29,9 +30,16 @@ MessageWording word_message(const raft::Message& message);
 // Returns what an entry holds, such as "x=1" or "no-op".
 std::string word_entry(const event::EntrySummary& entry);
 
-// Returns a sentence about an event, with the reason if the event has one. Returns an empty string
-// for an event that a student need not know of.
-std::string word_event(const event::Event& event);
+// Returns "entry 3" or "entries 3–5".
+std::string word_entries(Index first, Index last);
+
+// Returns what a new configuration does, such as "add S4", or an empty string if it changes no
+// member's role.
+std::string word_change(const Configuration& before, const Configuration& after);
+
+// Returns a sentence about an event, with the reason if the event has one. Returns nullopt for an
+// event that a student need not know of.
+std::optional<Sentence> word_event(const event::Event& event);
 
 // Returns a short label for the event's mark in the message diagram, or an empty string if it has
 // no mark.

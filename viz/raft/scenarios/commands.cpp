@@ -313,8 +313,11 @@ void deliver_all(Session& session, std::list<Packet> packets) {
   }
 }
 
+// Each message stays in the network until its turn, so that an observer can see it there.
 void deliver(Session& session, Arguments& args) {
-  deliver_all(session, take_messages(session, args));
+  for (const std::uint64_t number : take_message_numbers(session, args)) {
+    session.cluster.deliver(session.cluster.network.extract_one(number));
+  }
 }
 
 void drop(Session& session, Arguments& args) {
@@ -627,6 +630,7 @@ void print_in_flight(Session& session, Arguments&) {
 struct Command {
   std::string_view usage;
   void (*execute)(Session&, Arguments&);
+  CommandKind kind = CommandKind::other;
 
   std::string_view name() const { return usage.substr(0, usage.find(' ')); }
 };
@@ -638,31 +642,31 @@ constexpr auto basic_commands = std::to_array<Command>({
     {"server S", make_server},
     {"option NAME NUMBER", set_option},
 
-    {"timeout S", fire_timer},
-    {"play MS", play},
+    {"timeout S", fire_timer, CommandKind::control},
+    {"play MS", play, CommandKind::control},
 
-    {"deliver MESSAGES", deliver},
-    {"drop MESSAGES", drop},
-    {"duplicate MESSAGES", duplicate},
-    {"stabilize [S...]", stabilize},
-    {"cut S [T...]", cut},
-    {"heal S [T...]", heal},
+    {"deliver MESSAGES", deliver, CommandKind::delivery},
+    {"drop MESSAGES", drop, CommandKind::control},
+    {"duplicate MESSAGES", duplicate, CommandKind::control},
+    {"stabilize [S...]", stabilize, CommandKind::delivery},
+    {"cut S [T...]", cut, CommandKind::control},
+    {"heal S [T...]", heal, CommandKind::control},
     {"hold NAME MESSAGES", hold},
     {"release NAME", release},
     {"replay NAME", replay},
 
-    {"put S KEY=VALUE [as SESSION:N]", submit<take_put>},
+    {"put S KEY=VALUE [as SESSION:N]", submit<take_put>, CommandKind::control},
     {"delete S KEY [as SESSION:N]", submit<take_delete>},
-    {"get S KEY", submit<take_get>},
-    {"local_get S KEY", submit<take_local_get>},
+    {"get S KEY", submit<take_get>, CommandKind::control},
+    {"local_get S KEY", submit<take_local_get>, CommandKind::control},
     {"join S T [MODE]", submit<take_join>},
     {"promote S T", submit<take_promotion>},
     {"remove S T", submit<take_removal>},
     {"transfer S [T]", submit<take_transfer>},
     {"open_session S NAME", submit<take_open_session>},
 
-    {"crash S", on_server<&ScenarioCluster::crash>},
-    {"start S", start},
+    {"crash S", on_server<&ScenarioCluster::crash>, CommandKind::control},
+    {"start S", start, CommandKind::control},
 });
 
 constexpr auto test_commands = std::to_array<Command>({
@@ -690,11 +694,11 @@ constexpr auto test_commands = std::to_array<Command>({
     {"finish_snapshot_write S", on_server<&ScenarioCluster::finish_snapshot_write>},
     {"space S AMOUNT", set_disk_space},
 
-    {"status [S...]", print_status},
-    {"progress S", print_progress},
-    {"in_flight", print_in_flight},
-    {"durable S", print_durable},
-    {"quota S", print_quota},
+    {"status [S...]", print_status, CommandKind::inspection},
+    {"progress S", print_progress, CommandKind::inspection},
+    {"in_flight", print_in_flight, CommandKind::inspection},
+    {"durable S", print_durable, CommandKind::inspection},
+    {"quota S", print_quota, CommandKind::inspection},
 });
 
 const Command& find_command(std::string_view name) {
@@ -742,6 +746,12 @@ std::string Interpreter::run(std::string_view line) {
   } catch (const std::exception& error) {
     return fmt::format("error: {}: {}\n", line, error.what());
   }
+}
+
+CommandKind kind_of_command(std::string_view line) {
+  Arguments args(line);
+  args.take_keyword("quiet");
+  return args.empty() ? CommandKind::inspection : find_command(args.take_word()).kind;
 }
 
 std::vector<std::string_view> basic_command_usages() { return usages_of(basic_commands); }

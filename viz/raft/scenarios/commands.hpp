@@ -20,7 +20,7 @@
 //   commands.hpp          executes the commands
 //   scenario_cluster.hpp  runs the replicas with their clocks and disks
 //   network.hpp           holds the messages in flight
-//   observer.hpp          reports what happens
+//   observer.hpp          reports what happens, and broadcast.hpp does so to several observers
 //
 // Commands are validated, but a valid script can still set up a state that Raft never reaches and
 // that fails an ensure(), or run without end. Run untrusted scripts in a process of their own.
@@ -59,6 +59,17 @@ class Interpreter {
  private:
   Session session_;
 };
+
+// How a command relates to what a student can do on the page of the lessons.
+enum class CommandKind : std::uint8_t {
+  delivery,    // It delivers messages in flight, as a student can do one by one.
+  control,     // Any other command that a control of the page offers.
+  inspection,  // It only prints.
+  other
+};
+
+// Returns the kind of the command in `line`. Throws CommandError if there is no such command.
+CommandKind kind_of_command(std::string_view line);
 
 // Return the syntax of each command, such as "put S KEY=VALUE [as SESSION:N]". The lessons suggest
 // only the basic commands, because they show neither the output nor the effect of most others.

@@ -26,11 +26,14 @@ std::list<Packet> Network::extract(const std::function<bool(const Packet&)>& is_
   return extracted;
 }
 
-Packet Network::extract_oldest() {
-  Packet packet = std::move(in_flight_.front());
-  in_flight_.pop_front();
+Packet Network::extract_one(std::uint64_t number) {
+  const auto found = std::ranges::find(in_flight_, number, &Packet::number);
+  Packet packet = std::move(*found);
+  in_flight_.erase(found);
   return packet;
 }
+
+Packet Network::extract_oldest() { return extract_one(in_flight_.front().number); }
 
 void Network::clear() {
   in_flight_.clear();
@@ -38,13 +41,19 @@ void Network::clear() {
 }
 
 void Network::cut(const NodeId& a, const NodeId& b) {
-  cuts_.insert(std::minmax(a, b));
+  if (cuts_.insert(std::minmax(a, b)).second) {
+    observer_.on_cut(a, b);
+  }
   for (const Packet& packet : extract([this](const Packet& each) { return is_cut(each); })) {
     observer_.on_loss(packet, Loss::link_cut);
   }
 }
 
-void Network::heal(const NodeId& a, const NodeId& b) { cuts_.erase(std::minmax(a, b)); }
+void Network::heal(const NodeId& a, const NodeId& b) {
+  if (cuts_.erase(std::minmax(a, b)) > 0) {
+    observer_.on_heal(a, b);
+  }
+}
 
 bool Network::is_cut(const Packet& packet) const {
   return cuts_.contains(std::minmax(packet.message.from, packet.message.to));

@@ -22,6 +22,8 @@ class Network {
   void send(Packet packet);
   // Removes the messages for which `is_selected` returns true, and returns them oldest first.
   std::list<Packet> extract(const std::function<bool(const Packet&)>& is_selected);
+  // Removes and returns the message with this number. Requires: it is in flight.
+  Packet extract_one(std::uint64_t number);
   // Removes and returns the oldest message. Requires: a message is in flight.
   Packet extract_oldest();
 

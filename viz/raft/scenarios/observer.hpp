@@ -38,6 +38,10 @@ class Observer {
 
   virtual void on_send(const Packet&) {}
 
+  // The message has left the network for its receiver, and nothing else has changed yet.
+  // on_delivery() or on_loss() follows.
+  virtual void before_delivery(const Packet&) {}
+
   // Called before the receiver processes the message.
   virtual void on_delivery(const Packet&) {}
 
@@ -46,6 +50,11 @@ class Observer {
   // The message has left the network, and waits for a later command.
   virtual void on_hold(const Packet&) {}
 
+  // The link between two servers has been cut, or repaired.
+  virtual void on_cut(const NodeId&, const NodeId&) {}
+
+  virtual void on_heal(const NodeId&, const NodeId&) {}
+
   // Called before the server processes the request, and also if the server is down.
   virtual void on_request(const NodeId&, kv::RequestId, const kv::Request&) {}
 
@@ -53,6 +62,9 @@ class Observer {
 
   // Called while the server still runs.
   virtual void on_crash(const NodeId&) {}
+
+  // All clocks are about to advance.
+  virtual void before_time_passes() {}
 
   // All clocks have advanced by the duration, and no timer has run.
   virtual void on_pause(Duration) {}

@@ -201,6 +201,9 @@ void ScenarioCluster::complete_snapshot_write(Server& server) const {
 }
 
 void ScenarioCluster::advance_clocks(Duration duration) {
+  if (duration > Duration::zero()) {
+    observer_.before_time_passes();
+  }
   now_ += duration;
   for (auto& [id, server] : servers_) {
     server.time += duration;
@@ -331,6 +334,7 @@ void ScenarioCluster::set_disk_space(const NodeId& id, DiskSpace space) {
 }
 
 void ScenarioCluster::deliver(Packet packet) {
+  observer_.before_delivery(packet);
   if (network.is_cut(packet)) {
     return observer_.on_loss(packet, Loss::link_cut);
   }

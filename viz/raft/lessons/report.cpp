@@ -1,0 +1,229 @@
+#include "viz/raft/lessons/report.hpp"
+
+#include "core/kv/command.hpp"
+#include "viz/json_value.hpp"
+#include "viz/raft/lessons/wording.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace graftd::lessons {
+
+namespace {
+
+using scenarios::Loss;
+using scenarios::Packet;
+
+constexpr std::size_t sentences_max = 60;
+
+Sentence word_lost_message(const raft::Message& message, Loss loss) {
+  const std::string& from = message.from.text;
+  const std::string& to = message.to.text;
+  switch (loss) {
+    case Loss::dropped:
+      break;
+    case Loss::link_cut:
+      return {to, "{0}’s messages to @ are lost on the cut link[|s].", from};
+    case Loss::receiver_down:
+      return {to, "@ [is|are] down, so the messages to [it|them] are lost."};
+    case Loss::wrong_storage_id:
+      return {to, "@ discard[s|] {0}’s message: a wiped disk makes another server.", from};
+  }
+  return {to, "The network drops {0}’s {1} to @.", from, word_message(message).title};
+}
+
+// Returns a text such as "c-3:1", or an empty string if the entry is no write in a session.
+std::string session_key_of(const Entry& entry) {
+  if (!kv::is_session_write(entry.payload)) {
+    return "";
+  }
+  const kv::SessionKey key =
+      std::get<kv::SessionWrite>(kv::decode_command(entry.payload).value()).key;
+  return fmt::format("{}:{}", key.id, key.sequence);
+}
+
+}  // namespace
+
+std::vector<Sentence> RetryFinder::on_apply(const NodeId& node,
+                                            const event::Apply& apply,
+                                            const raft::Log& log) {
+  std::vector<Sentence> sentences;
+  for (Index index = std::max(apply.first, applied_.next()); index <= apply.last;
+       index = index.next()) {
+    const Revision revision = apply.revisions.at(index.value - apply.first.value);
+    const std::string key = log.contains(index) ? session_key_of(log.at(index)) : "";
+    if (writes_.contains(key)) {
+      sentences.emplace_back(node.text,
+                             "@ skip[s|] entry {0}: entry {1} has already made the write {2}.",
+                             index.value,
+                             writes_.at(key).value,
+                             key);
+    } else if (!key.empty() && revision != revision_) {
+      writes_[key] = index;
+    }
+    applied_ = index;
+    revision_ = revision;
+  }
+  return sentences;
+}
+
+void RoundReport::begin_step() {
+  losses_.clear();
+  begin_round();
+}
+
+void RoundReport::begin_round() {
+  lines_.clear();
+  paused_ = {};
+}
+
+void RoundReport::add(Remark remark) {
+  if (is_outdated_) {
+    lines_.clear();
+    is_outdated_ = false;
+  }
+  const std::string name = remark.sentence.name();
+  const auto is_like = [&](const Line& line) {
+    return line.remark.is_routine == remark.is_routine &&
+           line.remark.sentence.is_like(remark.sentence);
+  };
+  const auto line = std::ranges::find_if(lines_, is_like);
+  if (line == lines_.end()) {
+    lines_.push_back({std::move(remark), {name}});
+  } else if (std::ranges::count(line->names, name) == 0) {
+    line->names.push_back(name);
+  }
+  if (lines_.size() > sentences_max) {
+    lines_.pop_front();
+  }
+}
+
+bool RoundReport::has_news() const {
+  return std::ranges::any_of(lines_, [](const Line& line) { return !line.remark.is_routine; });
+}
+
+boost::json::array RoundReport::to_json() const {
+  boost::json::array texts;
+  if (has_pause()) {
+    texts.emplace_back(fmt::format("{} ms pass, in which no message arrives.",
+                                   std::chrono::ceil<std::chrono::milliseconds>(paused_).count()));
+  }
+  const bool shows_routine = !has_news();
+  for (const Line& line : lines_) {
+    if (shows_routine || !line.remark.is_routine) {
+      texts.push_back(viz::string_value(line.remark.sentence.text(line.names)));
+    }
+  }
+  return texts;
+}
+
+void RoundReport::on_event(const event::Event& event) {
+  const auto* receive = std::get_if<event::MessageReceive>(&event.body);
+  if (receive != nullptr && arrival_) {
+    arrival_->result = receive->result;
+    arrival_->incarnation = event.incarnation;
+  }
+  if (const auto* apply = std::get_if<event::Apply>(&event.body)) {
+    const raft::Log& log = cluster_->replica_of(event.node).raft().log();
+    std::ranges::move(retries_.on_apply(event.node, *apply, log), std::back_inserter(effects_));
+  }
+  // The sentence about the arrival of a follower's request says enough.
+  const bool is_repetition = arrival_ && std::holds_alternative<event::ReadIndex>(event.body);
+  if (std::optional<Sentence> sentence = word_event(event); sentence && !is_repetition) {
+    effects_.push_back(*std::move(sentence));
+  }
+}
+
+void RoundReport::on_send(const Packet& packet) {
+  const raft::Message& message = packet.message;
+  const std::string& from = message.from.text;
+  const std::string& to = message.to.text;
+  const auto* reply = std::get_if<raft::AppendReply>(&message.body);
+  const auto* request = std::get_if<raft::AppendRequest>(&message.body);
+  const auto* snapshot = std::get_if<raft::InstallSnapshotRequest>(&message.body);
+  if (packet.is_copy) {
+    add({{to, "The network duplicates {0}’s {1} to @.", from, word_message(message).title}});
+  } else if (reply != nullptr && !reply->accepted && reply->match != Index{}) {
+    outputs_.push_back({{from,
+                         "@ reject[s|] the request: [its|their] entry {0} is missing or from "
+                         "another term.",
+                         reply->match.value}});
+  } else if (request != nullptr && request->entries.empty()) {
+    outputs_.push_back({{to, "{0} sends a heartbeat to @.", from}, true});
+  } else if (snapshot != nullptr && snapshot->chunk == 0) {
+    outputs_.push_back(
+        {{to, "{0} has discarded entries that @ need[s|], and sends a snapshot.", from}});
+  } else if (std::holds_alternative<raft::ForwardRequest>(message.body)) {
+    outputs_.push_back({{from, "@ forward[s|] the request to {0}.", to}});
+  }
+}
+
+void RoundReport::on_delivery(const Packet& packet) {
+  const raft::Message& message = packet.message;
+  arrival_.emplace(Arrival{message, {cluster_->replica_of(message.to).raft(), message.from}});
+}
+
+void RoundReport::on_loss(const Packet& packet, Loss loss) {
+  Sentence sentence = word_lost_message(packet.message, loss);
+  const bool is_new = losses_.insert(sentence.text({&sentence.name(), 1})).second;
+  outputs_.push_back({std::move(sentence), !is_new && loss != Loss::dropped});
+}
+
+void RoundReport::on_hold(const Packet& packet) {
+  const raft::Message& message = packet.message;
+  add({{message.to.text,
+        "The network delays {0}’s {1} to @.",
+        message.from.text,
+        word_message(message).title}});
+}
+
+void RoundReport::on_cut(const NodeId& a, const NodeId& b) {
+  add({{b.text, "The network cuts {0}’s link[|s] to @.", a.text}});
+}
+
+void RoundReport::on_heal(const NodeId& a, const NodeId& b) {
+  add({{b.text, "{0}’s link[|s] to @ work[s|] again.", a.text}});
+}
+
+void RoundReport::on_request(const NodeId& id,
+                             kv::RequestId request_id,
+                             const kv::Request& request) {
+  add({{word_request(request), "{0} gets [a request|requests] from a client: @.", id.text}});
+  requests_.emplace(request_id, Request{id, request});
+}
+
+void RoundReport::on_response(kv::RequestId request_id, const kv::Response& response) {
+  const auto waiting = requests_.extract(request_id);
+  if (!waiting.empty()) {
+    const auto& [node, request] = waiting.mapped();
+    outputs_.push_back(
+        {{node.text, "@ answer[s|] the client: {0}.", word_response(request, response).result}});
+  }
+}
+
+void RoundReport::on_crash(const NodeId& id) {
+  add({{id.text, "@ crash[es|], and keep[s|] only what is on [its|their] disk[|s]."}});
+}
+
+void RoundReport::on_pause(Duration duration) { paused_ += duration; }
+
+void RoundReport::on_idle() {
+  if (arrival_) {
+    const raft::Message& message = arrival_->message;
+    const Receiver after(cluster_->replica_of(message.to).raft(), message.from);
+    const bool has_effect =
+        !effects_.empty() || !std::ranges::all_of(outputs_, &Remark::is_routine);
+    if (std::optional<Remark> remark = word_arrival(*arrival_, after, has_effect)) {
+      add(*std::move(remark));
+    }
+    arrival_.reset();
+  }
+  for (Sentence& sentence : std::exchange(effects_, {})) {
+    add({std::move(sentence)});
+  }
+  for (Remark& remark : std::exchange(outputs_, {})) {
+    add(std::move(remark));
+  }
+}
+
+}  // namespace graftd::lessons
