@@ -8,6 +8,8 @@ import unittest
 from harness import Vizor, request, run_graftd, wait_until
 
 ELECTED = "cluster S1 S2 S3\ntimeout S1\nstabilize\n"
+IDS_OF_0_2_0 = set("election split-vote election-restriction pre-vote write figure-7 figure-8-overwritten figure-8-committed "
+                   "cut-off-leader timeout-overwritten timeout-committed snapshot membership free-play".split())
 ENDLESS = ELECTED + "wait S2 1000000000000\n"
 
 
@@ -35,6 +37,26 @@ class Lessons(unittest.TestCase):
                     bad = ["violated"] if "\nlog " in lesson["text"] else ["violated", "unknown"]
                     self.assertTrue(result["title"] and result["source"], lesson["id"])
                     self.assertEqual([check for check in result["checks"] if check["verdict"] in bad], [], lesson["id"])
+
+    def test_each_exercise_is_unsolved_at_its_start_and_has_a_solution_or_a_right_reason(self):
+        with Vizor(self.directory, "lessons") as vizor:
+            exercises = [each for each in vizor.get_json("/api/lessons")["course"] if "\nGoal: " in each["text"]]
+            self.assertGreaterEqual(len(exercises), 6)
+            for each in exercises:
+                with self.subTest(each["id"]):
+                    solved = replay(vizor, each["text"].encode()).json()
+                    setup = "\n".join(each["text"].split("\n")[:solved["steps"][0]["last_line"]])
+                    self.assertFalse(replay(vizor, setup.encode()).json()["is_goal_met"])
+                    is_impossible = any(reason["is_right"] for reason in solved["exercise"]["reasons"])
+                    self.assertEqual(solved["is_goal_met"], not is_impossible)
+                    self.assertTrue(solved["exercise"]["hint"] and solved["steps"][1]["text"])
+
+    def test_the_course_keeps_its_ids_and_has_no_safe_guess(self):
+        with Vizor(self.directory, "lessons") as vizor:
+            course = vizor.get_json("/api/lessons")["course"]
+        self.assertLessEqual(IDS_OF_0_2_0, {each["id"] for each in course})
+        answers = [line for each in course for line in each["text"].split("\n") if line in ("Right: Yes", "Right: No")]
+        self.assertTrue(1 / 3 <= answers.count("Right: No") / len(answers) <= 2 / 3, answers)
 
     def test_a_lesson_that_is_replaced_by_a_link_reveals_no_other_file(self):
         lesson, private = pathlib.Path(self.directory, "homework.scenario"), pathlib.Path(self.directory, "private")
