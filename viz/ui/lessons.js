@@ -2,7 +2,8 @@
 //
 // A Session (lessons/session.js) holds a script and the student's position in it. For each change,
 // vizor replays the script on real replicas (viz/raft/lessons/replay.hpp), and the views draw the
-// result. No Raft is computed here. The rules at the top of app.js apply.
+// rounds of its last step (lessons/rounds.js). No Raft is computed here. The rules at the top of
+// app.js apply.
 
 import { byId, el, setText } from "./core/dom.js";
 import { resizeHook } from "./core/paint.js";
@@ -12,16 +13,19 @@ import { Diagram } from "./lessons/diagram.js";
 import { Invariants } from "./lessons/invariants.js";
 import { Logs } from "./lessons/logs.js";
 import { Narration } from "./lessons/narration.js";
+import { Rounds } from "./lessons/rounds.js";
 import { Session, titleOf } from "./lessons/session.js";
 import { Stage } from "./lessons/stage.js";
 import { copyText } from "./views/copy.js";
 
 initTheme();
-const session = new Session(draw);
+const reducedMotion = matchMedia("(prefers-reduced-motion: reduce)");
+const rounds = new Rounds(draw, () => !reducedMotion.matches);
+const session = new Session(rounds, draw);
 const narration = new Narration(session);
 const stage = new Stage(session, draw);
-const logs = new Logs(draw);
-const diagram = new Diagram(draw);
+const logs = new Logs(rounds, draw);
+const diagram = new Diagram(rounds, draw);
 const invariants = new Invariants(byId("invariants"));
 const course = /** @type {HTMLSelectElement} */ (byId("course"));
 const fileInput = /** @type {HTMLInputElement} */ (byId("file"));
@@ -35,14 +39,15 @@ function draw() {
   drawCourse();
   narration.draw();
   stage.draw();
-  logs.draw(replay);
-  diagram.draw(replay);
+  logs.draw();
+  diagram.draw();
   invariants.draw(replay);
   if (!lesson) return;
   document.title = `${sanitize(titleOf(lesson), 80)} · graftd lessons`;
   // Browsers limit how often the address may change.
   const fragment = session.fragment(false);
-  if (!session.isPlaying && fragment !== location.hash) history.replaceState(null, "", fragment);
+  if (session.isPlaying || session.isBusy || fragment === location.hash) return;
+  history.replaceState(null, "", fragment);
 }
 
 function drawCourse() {

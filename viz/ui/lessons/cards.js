@@ -4,7 +4,7 @@ import { delegateClick, el, muted, smallButton } from "../core/dom.js";
 import { sanitize } from "../core/sanitize.js";
 import { isVoter } from "./ring.js";
 
-/** @typedef {import("./types.js").Replay} Replay */
+/** @typedef {import("./types.js").State} State */
 /** @typedef {import("./types.js").Server} Server */
 
 /**
@@ -41,22 +41,26 @@ export class Cards {
   }
 
   focus() {
-    this.element.querySelector(/** @type {"button"} */ ("[data-command]"))?.focus();
+    (this.element.querySelector(/** @type {"button"} */ ("[data-command]")) ?? this.close).focus();
   }
 
   /**
-   * @param {Replay} replay
+   * @param {State} state
    * @param {import("./stage.js").Choice|null} chosen
+   * @param {boolean} isPresent False for an earlier round, on which no command can act.
    */
-  draw(replay, chosen) {
+  draw(state, chosen, isPresent) {
     if (chosen === this.shown) return;
     this.shown = chosen;
     const isChosen = (/** @type {{name: string}} */ { name }) => name === chosen?.name;
-    const message = chosen?.kind === "message" ? replay.messages.find(isChosen) : undefined;
-    const server = chosen?.kind === "server" ? replay.servers.find(isChosen) : undefined;
+    const message = chosen?.kind === "message" ? state.messages.find(isChosen) : undefined;
+    const server = chosen?.kind === "server" ? state.servers.find(isChosen) : undefined;
     this.element.hidden = !chosen;
     this.element.replaceChildren(...(message ? this.#describeMessage(message) : []),
-      ...(server ? this.#describeServer(server, replay) : []));
+      ...(server ? this.#describeServer(server, state) : []));
+    if (isPresent) return;
+    for (const buttons of this.element.querySelectorAll(".buttons")) buttons.remove();
+    this.element.append(el("p", { class: "muted" }, "To act, go to the last round of this step."));
   }
 
   /**
@@ -77,7 +81,7 @@ export class Cards {
 
   /**
    * @param {Server} server
-   * @param {Replay} replay
+   * @param {State} state
    */
   #describeServer(server, { servers, cuts }) {
     const { name, role, term, vote, commit = 0, store = [] } = server;
@@ -100,24 +104,35 @@ export class Cards {
     return [this.#head(name, role), fieldList(fields),
       el("div", { class: "buttons" }, isVoter(server) && commandButton(timer, `timeout ${name}`),
         commandButton("Crash", `crash ${name}`)),
-      links, this.#makeRequestForm(name)];
+      links, this.#makeRequestRow(name)];
   }
 
   /** @param {string} name */
-  #makeRequestForm(name) {
-    const form = el("form", {}, this.draft, el("button", { value: "put" }, "Write"),
-      el("button", { value: "get", title: "a linearizable read" }, "Read"),
-      el("button", { value: "local_get", title: "this server’s own copy" }, "Local read"));
-    form.addEventListener("submit", (event) => {
-      event.preventDefault();
-      const verb = event.submitter?.getAttribute("value") ?? "put";
-      const [key = "", ...rest] = this.draft.value.split("=");
-      const value = rest.join("=");
-      if (verb !== "put") return this.onCommand(`${verb} ${name} ${key}`);
-      // The next write differs, so that a read shows which one it has seen.
-      if (/^\d{1,9}$/.test(value)) this.draft.value = `${key}=${Number(value) + 1}`;
-      this.onCommand(`put ${name} ${key}=${value}`);
+  #makeRequestRow(name) {
+    const row = el("div", { class: "buttons request" }, this.draft,
+      el("button", { "data-verb": "put" }, "Write"),
+      el("button", { "data-verb": "get", title: "a linearizable read" }, "Read"),
+      el("button", { "data-verb": "local_get", title: "this server’s own copy" }, "Local read"));
+    delegateClick(row, "data-verb", (verb) => this.#request(verb, name));
+    row.addEventListener("keydown", (event) => {
+      if (event.key !== "Enter" || event.target !== this.draft) return;
+      event.preventDefault(); // The key would press the server's button, which gets the focus.
+      this.#request("put", name);
     });
-    return form;
+    return row;
+  }
+
+  /**
+   * @param {string} verb
+   * @param {string} name
+   */
+  #request(verb, name) {
+    if (!this.draft.reportValidity()) return;
+    const [key = "", ...rest] = this.draft.value.split("=");
+    const value = rest.join("=");
+    if (verb !== "put") return this.onCommand(`${verb} ${name} ${key}`);
+    // The next write differs, so that a read shows which one it has seen.
+    if (/^\d{1,9}$/.test(value)) this.draft.value = `${key}=${Number(value) + 1}`;
+    this.onCommand(`put ${name} ${key}=${value}`);
   }
 }

@@ -1,6 +1,6 @@
 // The servers of a lesson in a ring, with a button for each message in flight.
 
-import { el, icon, setAttribute, svg } from "../core/dom.js";
+import { el, icon, setAttribute, setText, svg } from "../core/dom.js";
 import { sidesOf } from "../core/links.js";
 import { sizeOf, stageZoom } from "../core/paint.js";
 import { isReply } from "../core/schema.js";
@@ -15,19 +15,27 @@ const MESSAGE_PX = 28;
 const START = 0.25;
 /** The ring is laid out for at most this width at zoom 1, so that no label is beside a server. */
 const WIDTH_PX_MAX = 490;
+/** The sizes for RingLayout. A label has two lines, and a phone's ring is low. */
+const SIZES = { high: { radius: 30, labelHeight: 44, margin: 34, stretch: 1.25 },
+  low: { radius: 20, labelHeight: 42, margin: 44, stretch: 2 } };
+const LOW_PX = 300;
 
-/** @typedef {import("./types.js").Replay} Replay */
+/** @typedef {import("./types.js").State} State */
+/** @typedef {import("./types.js").Server} Server */
+/** @typedef {import("./rounds.js").Moment} Moment */
+/** @typedef {import("./rounds.js").Flight} Flight */
 /** @typedef {import("./types.js").Message} Message */
 /** @typedef {import("./stage.js").Choice} Choice */
+/** @typedef {import("../views/ring_layout.js").Point} Point */
 
-/** @param {import("./types.js").Server} server */
+/** @param {Server} server */
 export function isVoter({ role }) {
   return role !== "learner" && role !== "no member";
 }
 
 /**
- * Returns the replay in the shape that the views of a live cluster take.
- * @param {Replay} replay
+ * Returns the state in the shape that the views of a live cluster take.
+ * @param {State} state
  * @returns {import("../core/types.js").ClusterState}
  */
 function toClusterState({ servers, cuts }) {
@@ -35,13 +43,75 @@ function toClusterState({ servers, cuts }) {
     const cutCount = cuts.filter((cut) => cut.includes(server.name)).length;
     let state = cutCount > 0 && cutCount === servers.length - 1 ? "cut off" : "";
     if (server.role === "down") state = "down";
-    return [server.name, { ...server, state }];
+    return [server.name, { ...server, state, leader: server.is_removed ? "" : server.leader }];
   }));
   const faults = cuts.map(([a, b]) => ({ kind: "partition", cut: true, nodes: [a], peer: b }));
   return /** @type {any} */ ({ nodes, faults });
 }
 
-/** @param {Message} message */
+/**
+ * Returns the line below a server's name, unless it is a candidate with its count of votes.
+ * @param {Server} server
+ * @param {string} trouble
+ */
+function remarkOf({ name, role, vote, is_removed: isRemoved }, trouble) {
+  if (isRemoved) return "removed";
+  if (role === "down") return "";
+  if (role.endsWith("candidate")) return null;
+  if (trouble !== "" || vote === "" || role === "leader") return trouble;
+  return `voted for ${vote === name ? "itself" : vote}`;
+}
+
+/**
+ * Returns a line from each candidate to each server that has voted for it.
+ * @param {Server[]} servers
+ * @param {RingLayout} layout
+ */
+function voteLines(servers, { places }) {
+  return servers.flatMap(({ name, vote, term }) => {
+    const candidate = servers.find((each) => each.name === vote && each.term === term);
+    const [from, to] = [places.get(name), places.get(vote)];
+    return candidate?.role === "candidate" && from && to ? [{ style: "ballot", from, to }] : [];
+  });
+}
+
+/**
+ * Gives an element the look of a message.
+ * @param {HTMLElement} element
+ * @param {Flight["message"]} message
+ */
+function dress(element, message) {
+  element.classList.add("message");
+  element.classList.toggle("vote", message.kind.includes("Vote"));
+  element.classList.toggle("pre-vote", message.kind.startsWith("PreVote"));
+  element.classList.toggle("answer", isReply(message.kind));
+  element.replaceChildren(el("i"), icon(iconOf(message)));
+}
+
+/**
+ * Returns the style of a message at `distance` from its sender. It keeps to the right of its link.
+ * @param {Point} from
+ * @param {Point} to
+ * @param {number} distance
+ * @param {number} zoom
+ */
+function positionAt(from, to, distance, zoom) {
+  const length = Math.hypot(to.x - from.x, to.y - from.y) || 1;
+  const { x, y } = along(from, to, distance / length);
+  const side = (MESSAGE_PX * zoom) / 2 / length;
+  return { left: `${x - (to.y - from.y) * side}px`, top: `${y + (to.x - from.x) * side}px` };
+}
+
+/**
+ * @param {HTMLElement} element
+ * @param {Point} from
+ * @param {Point} to
+ */
+function setHeading(element, from, to) {
+  element.style.setProperty("--heading", `${Math.atan2(to.y - from.y, to.x - from.x)}rad`);
+}
+
+/** @param {Flight["message"]} message */
 function iconOf({ kind, label, is_positive: isPositive }) {
   if (isPositive !== undefined) return isPositive ? "check" : "cross";
   if (kind.endsWith("Vote")) return "question";
@@ -60,6 +130,9 @@ export class Ring {
     this.buttons = new Map();
     this.lines = svg("svg", { class: "links", "aria-hidden": "true" });
     this.messages = el("div");
+    this.flights = el("div", { class: "flights", "aria-hidden": "true" });
+    /** The moment whose flights have begun. @type {Moment|null} */
+    this.moment = null;
     this.element = el("div", { class: "ring", role: "group", "aria-label": "cluster" });
     this.element.style.maxWidth = `calc(${WIDTH_PX_MAX} * var(--unit))`;
   }
@@ -70,38 +143,56 @@ export class Ring {
   }
 
   /**
-   * @param {Replay} replay
-   * @param {Choice|null} chosen
+   * @param {Moment} moment
+   * @param {{chosen: Choice|null, due: number[], latencyUs: number, emerges: boolean}} options
+   *   `due` has the digests of the messages that the next step delivers. With `emerges`, a new
+   *   message comes out of its sender.
    */
-  draw(replay, chosen) {
-    const names = replay.servers.map(({ name }) => name);
+  draw(moment, { chosen, due, latencyUs, emerges }) {
+    const { servers } = moment.state;
+    const names = servers.map(({ name }) => name);
     this.#createNodes(names);
-    const state = toClusterState(replay);
-    const layout =
-      new RingLayout(names, sidesOf(names, state.faults), sizeOf(this.element), stageZoom());
-    this.element.classList.toggle("crowded", layout.radius < 25 * layout.zoom);
-    for (const server of replay.servers) {
-      const { name, role, votes = 0, quorum = 0, timer_us: timerUs = 0 } = server;
-      const [view, node, place] =
-        [this.nodes.get(name), state.nodes[name], layout.places.get(name)];
-      if (!view || !node || !place) continue;
-      const model =
-        { role, votes: Array(votes), timerAt: 0, timerUs: isVoter(server) ? timerUs : 0 };
-      view.draw(node, model, server.timer_elapsed_us ?? 0, quorum);
-      view.moveTo(place, layout.radius);
-      const isChosen = chosen?.kind === "server" && chosen.name === name;
-      setAttribute(view.element, "aria-expanded", isChosen);
-    }
-    const messages = replay.messages.slice(0, MESSAGES_SHOWN);
+    const state = toClusterState(moment.state);
+    const [size, zoom] = [sizeOf(this.element), stageZoom()];
+    const layout = new RingLayout(names, sidesOf(names, state.faults), size, zoom,
+      size.height < LOW_PX ? SIZES.low : SIZES.high);
+    this.element.classList.toggle("crowded", layout.radius < 25 * zoom);
+    this.element.classList.toggle("many", names.length > 5);
+    for (const server of servers) this.#drawServer(server, state, layout, chosen);
+    const messages = moment.state.messages.slice(0, MESSAGES_SHOWN);
     const routes = messages.flatMap((message) => {
       const [from, to] = [layout.places.get(message.from), layout.places.get(message.to)];
       return from && to ? [{ style: "route", from, to }] : [];
     });
     const partitions = layout.partitions.map(([from, to]) => ({ style: "partition", from, to }));
-    this.lines.replaceChildren(
-      ...[...routes, ...linkLines(state, layout), ...partitions].flatMap(drawLine));
-    this.#createButtons(messages, chosen);
-    this.#placeButtons(messages, replay.latency_us, layout);
+    this.lines.replaceChildren(...[...routes, ...linkLines(state, layout),
+      ...voteLines(servers, layout), ...partitions].flatMap(drawLine));
+    const known = this.buttons;
+    this.#createButtons(messages, chosen, due);
+    this.#placeButtons(messages, latencyUs, layout);
+    if (moment === this.moment) return;
+    this.moment = moment;
+    const sent = emerges ? messages.filter(({ name }) => !known.has(name)) : [];
+    this.#animate(moment, sent, layout);
+  }
+
+  /**
+   * @param {Server} server
+   * @param {import("../core/types.js").ClusterState} state
+   * @param {RingLayout} layout
+   * @param {Choice|null} chosen
+   */
+  #drawServer(server, state, layout, chosen) {
+    const { name, role, votes = 0, quorum = 0, timer_us: timerUs = 0 } = server;
+    const [view, node, place] = [this.nodes.get(name), state.nodes[name], layout.places.get(name)];
+    if (!view || !node || !place) return;
+    const model = { role, votes: Array(votes), timerAt: 0, timerUs: isVoter(server) ? timerUs : 0 };
+    view.draw(node, model, server.timer_elapsed_us ?? 0, quorum);
+    view.moveTo(place, layout.radius);
+    const remark = remarkOf(server, node.state ?? "");
+    if (remark !== null) setText(view.note, remark);
+    view.element.classList.toggle("is-removed", server.is_removed);
+    setAttribute(view.element, "aria-expanded", chosen?.kind === "server" && chosen.name === name);
   }
 
   /** @param {string[]} names */
@@ -112,37 +203,37 @@ export class Ring {
       element.addEventListener("click", () => this.onChoose({ kind: "server", name }));
     }
     this.element.replaceChildren(this.lines,
-      ...[...this.nodes.values()].map(({ element }) => element), this.messages);
+      ...[...this.nodes.values()].map(({ element }) => element), this.messages, this.flights);
   }
 
   /**
    * A button lasts as long as its message, so that it keeps the focus and can glide.
    * @param {Message[]} messages
    * @param {Choice|null} chosen
+   * @param {number[]} due
    */
-  #createButtons(messages, chosen) {
-    const old = this.buttons;
+  #createButtons(messages, chosen, due) {
+    const old = new Map(this.buttons);
+    const areAllDue = messages.every(({ digest }) => due.includes(digest));
     this.buttons = new Map();
     for (const message of messages) {
-      const { name, from, to, kind, title } = message;
+      const { name, from, to, digest, title } = message;
       const button = old.get(name) ?? this.messages.appendChild(el("button"));
       if (!old.delete(name)) {
         button.addEventListener("click", () => this.onChoose({ kind: "message", name }));
       }
       const label = `${title} from ${from} to ${to}`;
       for (const attribute of ["aria-label", "title"]) setAttribute(button, attribute, label);
-      button.classList.add("message");
-      button.classList.toggle("vote", kind.includes("Vote"));
-      button.classList.toggle("answer", isReply(kind));
+      dress(button, message);
+      button.classList.toggle("due", !areAllDue && due.includes(digest));
       setAttribute(button, "aria-expanded", chosen?.kind === "message" && chosen.name === name);
-      button.replaceChildren(el("i"), icon(iconOf(message)));
       this.buttons.set(name, button);
     }
     for (const button of old.values()) button.remove();
   }
 
   /**
-   * Messages keep to the right of their link, and the older ones are ahead.
+   * The older messages on a link are ahead.
    * @param {Message[]} messages
    * @param {number} latencyUs
    * @param {RingLayout} layout
@@ -161,11 +252,53 @@ export class Ring {
       const progress = START + (1 - 2 * START) * Math.min(message.age_us / latencyUs, 1);
       const distance =
         radius + 0.75 * size + progress * (way - gap * (queue.length - 1)) + behind * gap;
-      const { x, y } = along(from, to, distance / length);
-      const side = size / 2 / length;
-      button.style.left = `${x - (to.y - from.y) * side}px`;
-      button.style.top = `${y + (to.x - from.x) * side}px`;
-      button.style.setProperty("--heading", `${Math.atan2(to.y - from.y, to.x - from.x)}rad`);
+      Object.assign(button.style, positionAt(from, to, distance, zoom));
+      setHeading(button, from, to);
     }
+  }
+
+  /**
+   * @param {Moment} moment
+   * @param {Message[]} sent The messages that come out of their senders.
+   * @param {RingLayout} layout
+   */
+  #animate({ flights, flightMs }, sent, layout) {
+    const { places, zoom } = layout;
+    for (const [name, button] of this.buttons) {
+      button.hidden = flights.some(({ message }) => message.name === name);
+    }
+    for (const { name, from, to } of flightMs > 0 ? sent : []) {
+      const [a, b] = [places.get(from), places.get(to)];
+      if (!a || !b) continue;
+      this.buttons.get(name)?.animate([{ ...positionAt(a, b, 0, zoom), opacity: 0, offset: 0 }],
+        { duration: flightMs / 3, easing: "ease-out" });
+    }
+    this.flights.replaceChildren();
+    for (const flight of flights.slice(0, MESSAGES_SHOWN)) this.#fly(flight, flightMs, layout);
+  }
+
+  /**
+   * Moves a copy of the message to its receiver, or to where it is lost.
+   * @param {Flight} flight
+   * @param {number} durationMs
+   * @param {RingLayout} layout
+   */
+  #fly({ message, isLost, isNew }, durationMs, layout) {
+    const { places, radius, zoom } = layout;
+    const [from, to] = [places.get(message.from), places.get(message.to)];
+    if (!from || !to) return;
+    const element = this.flights.appendChild(el("span", { class: isLost ? "is-lost" : null }));
+    dress(element, message);
+    setHeading(element, from, to);
+    const length = Math.hypot(to.x - from.x, to.y - from.y);
+    const { left, top } =
+      this.buttons.get(message.name)?.style ?? positionAt(from, to, radius, zoom);
+    const end = positionAt(from, to,
+      isLost && isNew ? length * layout.crossing(from, to) : length - radius, zoom);
+    // A request and its reply can share a round of heartbeats.
+    const duration = isNew && !isLost ? durationMs / 2 : durationMs;
+    const delay = isReply(message.kind) ? durationMs - duration : 0;
+    element.animate([{ left, top, opacity: 1 }, { ...end, opacity: 1, offset: 0.9 }, { ...end }],
+      { duration, delay, easing: "ease-in-out" });
   }
 }

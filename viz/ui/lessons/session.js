@@ -1,12 +1,15 @@
 // A student's position: a lesson, a step of it, and the student's own commands after that step.
-// Together they are a script, which vizor replays after each change. Uses no DOM.
+// Together they are a script, which is replayed after each change. Uses no DOM.
+
+import { missingDeliveries } from "./by_hand.js";
+import { loadCourse, runScript, ScriptError } from "./engine.js";
 
 /** The ID of the file that `graftd vizor lessons FILE` has opened. */
 const FILE_ID = "file";
 /** The output that tests expect of a step. It would swallow the lines that a lecturer adds. */
 const EXPECTED_OUTPUT = /\r?\n---(\r?\n.*\S.*)+/g;
 const FRAME_MS = 100;
-/** The simulated time of one frame of Play, with and without messages in flight. */
+/** The simulated time of one frame of Play at speed 1, with and without messages in flight. */
 const FRAME_SIMULATED_MS = { busy: 5, idle: 25 };
 
 /** @typedef {import("./types.js").Replay} Replay */
@@ -18,21 +21,24 @@ export function titleOf({ text }) {
 }
 
 /**
- * Returns the JSON response. Throws an error for the user if the request fails.
- * @param {string} url
- * @param {string} [script] The body of a POST request.
- * @param {boolean} [isFile] True if the user can look up the script's lines by their numbers.
+ * Replays a script. Throws an error for the user, which quotes the line that is at fault.
+ * @param {string} script
+ * @param {boolean} isFile True if the user can look up the script's lines by their numbers.
  */
-async function request(url, script, isFile = false) {
-  const response = await fetch(url, script === undefined ? {} : { method: "POST", body: script })
-    .catch(() => null);
-  if (!response) throw new Error("vizor did not respond. Check that it is still running.");
-  const body = await response.json().catch(() => ({}));
-  if (response.ok) return body;
-  const message = body.message ?? body.error?.message ?? `vizor responded with ${response.status}`;
-  const line = script?.split("\n")[body.line - 1]?.trim();
-  const place = isFile ? `Line ${body.line}, ` : "";
-  throw new Error(line ? `${place}“${line.slice(0, 80)}”: ${message}` : message);
+async function replayScript(script, isFile) {
+  try {
+    return await runScript(script);
+  } catch (error) {
+    if (!(error instanceof ScriptError)) throw error;
+    const line = script.split("\n")[error.line - 1]?.trim();
+    const place = isFile ? `Line ${error.line}, ` : "";
+    throw line ? new Error(`${place}“${line.slice(0, 80)}”: ${error.message}`) : error;
+  }
+}
+
+/** @param {number} ms */
+function sleep(ms) {
+  return new Promise((resolve) => setTimeout(resolve, ms));
 }
 
 export class Session {
@@ -46,21 +52,50 @@ export class Session {
   step = 0;
   /** @type {string[]} */
   commands = [];
-  /** The state at the present position. @type {Replay|null} */
-  replay = null;
   /** Why the latest change has failed, or "". */
   error = "";
   /** Identifies the Play that is running, or is null. @type {object|null} */
   #play = null;
+  /** True while a change waits for its replay. */
+  isBusy = false;
   #queue = Promise.resolve();
 
-  /** @param {() => void} onChange */
-  constructor(onChange) {
+  /**
+   * @param {import("./rounds.js").Rounds} rounds It shows each replay.
+   * @param {() => void} onChange
+   */
+  constructor(rounds, onChange) {
+    this.rounds = rounds;
     this.onChange = onChange;
+  }
+
+  /** The replay up to the present position. */
+  get replay() {
+    return this.rounds.replay;
   }
 
   get isPlaying() {
     return this.#play !== null;
+  }
+
+  /**
+   * The messages that remain of the next step if the student can take it by hand, or else null. The
+   * next step of an exercise is its solution.
+   */
+  get missing() {
+    const { outline, replay, step } = this;
+    if (!outline || !replay || outline.exercise) return null;
+    return missingDeliveries(outline.steps[step], replay.steps.slice(step));
+  }
+
+  /** True if the student has left the lesson's script. */
+  get isExperiment() {
+    return this.commands.length > 0 && this.missing === null;
+  }
+
+  /** True if the student has reached an exercise's goal, or has said why that is impossible. */
+  get isSolved() {
+    return Boolean(this.replay?.is_goal_met || this.replay?.exercise?.chosen_reason?.is_right);
   }
 
   /** Returns the script that leads to a position, by default the present one. */
@@ -90,7 +125,7 @@ export class Session {
    */
   load(fragment) {
     return this.#change(async () => {
-      const { course, file } = await request("api/lessons");
+      const { course, file } = await loadCourse();
       this.lessons = file === null ? course : [{ id: FILE_ID, text: file }, ...course];
       const fields = new URLSearchParams(fragment.slice(1));
       const [id, text] = [fields.get("lesson"), fields.get("script")];
@@ -114,6 +149,14 @@ export class Session {
     return this.#change(() => this.#moveTo(step, []));
   }
 
+  /**
+   * Like goTo(), but plays the rounds of the step.
+   * @param {number} step
+   */
+  playStep(step) {
+    return this.#change(() => this.#moveTo(step, [], "play"));
+  }
+
   /** Undoes the student's last command or, if there is none, a step of the lesson. */
   back() {
     return this.#change(() => (this.commands.length > 0
@@ -122,7 +165,10 @@ export class Session {
 
   /** @param {string} command */
   run(command) {
-    return this.#change(() => this.#moveTo(this.step, [...this.commands, command]));
+    return this.#change(async () => {
+      await this.#moveTo(this.step, [...this.commands, command], "play");
+      await this.#continueAfterDeliveries();
+    });
   }
 
   /** Lengthens one `play` command frame by frame, until pause() or another change. */
@@ -131,18 +177,20 @@ export class Session {
     this.#play = play;
     let playedMs = 0;
     while (this.#play === play) {
-      const frame = new Promise((resolve) => setTimeout(resolve, FRAME_MS));
+      const frame = sleep(FRAME_MS);
       await this.#enqueue(() => {
         const before = playedMs === 0 ? this.commands : this.commands.slice(0, -1);
-        playedMs += FRAME_SIMULATED_MS[this.replay?.messages.length ? "busy" : "idle"];
-        return this.#moveTo(this.step, [...before, `play ${playedMs}`]);
+        const frameMs = FRAME_SIMULATED_MS[this.replay?.messages.length ? "busy" : "idle"];
+        playedMs += frameMs * (this.rounds.speed || 1);
+        return this.#moveTo(this.step, [...before, `play ${Math.ceil(playedMs)}`]);
       });
       await frame;
     }
   }
 
+  /** Stops Play, and the rounds. */
   pause() {
-    return this.#change(async () => {});
+    return this.#change(async () => this.rounds.goTo(this.rounds.round));
   }
 
   /** @param {() => Promise<void>} action */
@@ -157,6 +205,7 @@ export class Session {
    */
   #enqueue(action) {
     this.#queue = this.#queue.catch(reportError).then(async () => {
+      this.isBusy = true;
       try {
         await action();
         this.error = "";
@@ -164,6 +213,7 @@ export class Session {
         this.error = /** @type {Error} */ (error).message;
         this.#play = null;
       }
+      this.isBusy = false;
       this.onChange();
     });
     return this.#queue;
@@ -175,20 +225,37 @@ export class Session {
    * @param {string[]} commands
    */
   async #open(lesson, step, commands) {
-    Object.assign(this, { lesson, outline: null, replay: null, step, commands });
-    this.outline = await request("api/lessons/replay", lesson.text, true);
-    // If a command fails, the lesson's step remains.
-    if (commands.length > 0) await this.#moveTo(step, []);
-    await this.#moveTo(step, commands);
+    try {
+      const outline = await replayScript(lesson.text, true);
+      Object.assign(this, { lesson, outline });
+    } catch (error) {
+      Object.assign(this, { lesson, outline: null, step, commands });
+      this.rounds.show(null);
+      throw error;
+    }
+    await this.#moveTo(step, commands).catch(async (error) => {
+      await this.#moveTo(step, []); // If a command fails, the lesson's step remains.
+      throw error;
+    });
+    await this.#continueAfterDeliveries();
+  }
+
+  /** If the student has taken the next step by hand, goes to the end of that step. */
+  async #continueAfterDeliveries() {
+    if (this.missing?.length !== 0) return;
+    if (!this.rounds.isAtEnd) await sleep(this.rounds.moment?.flightMs ?? 0);
+    await this.#moveTo(this.step + 1, []);
   }
 
   /**
    * @param {number} wanted A step, which may be out of range.
    * @param {string[]} commands
+   * @param {"show"|"play"} [method] The method of Rounds that gets the replay.
    */
-  async #moveTo(wanted, commands) {
+  async #moveTo(wanted, commands, method = "show") {
     const step = Math.min(Math.max(wanted, 1), this.outline?.steps.length ?? 0);
-    const replay = await request("api/lessons/replay", this.script(step, commands));
-    Object.assign(this, { step, commands, replay });
+    const replay = await replayScript(this.script(step, commands), false);
+    Object.assign(this, { step, commands });
+    this.rounds[method](replay);
   }
 }

@@ -6,7 +6,27 @@
  * @property {string} text
  * @property {string} note
  * @property {string} question It is shown before the step, which answers it.
- * @property {{text: string, is_right: boolean}[]} answers
+ * @property {Answer[]} answers
+ * @property {number[]} [deliveries] If it only delivers messages, the digest of each one's content.
+ * @property {number} [outcome] With `deliveries`, a digest of the state after the step.
+ */
+
+/** @typedef {{text: string, is_right: boolean}} Answer */
+
+/**
+ * @typedef {object} Exercise See viz/raft/lessons/outline.hpp.
+ * @property {string[]} goal
+ * @property {string} hint
+ * @property {Answer[]} reasons
+ * @property {Answer} [chosen_reason]
+ */
+
+/**
+ * @typedef {object} Entry
+ * @property {number} term
+ * @property {string} content
+ * @property {string} details
+ * @property {string} [change] What a configuration does, such as "add S4".
  */
 
 /**
@@ -17,7 +37,8 @@
  * @property {string} vote
  * @property {number} snapshot The last index in its snapshot.
  * @property {number} base The index before that of its first entry.
- * @property {{term: number, content: string, details: string}[]} entries
+ * @property {Entry[]} entries
+ * @property {boolean} is_removed Its removal is committed, whether or not it knows that.
  * @property {number} [commit]
  * @property {string} [leader]
  * @property {number} [votes] The number of votes or pre-votes that it has been granted.
@@ -38,25 +59,41 @@
  * @property {string} label
  * @property {string} summary
  * @property {[string, string][]} fields
+ * @property {number} digest It is the same for messages with the same ends and content.
  * @property {number} age_us
  * @property {boolean} [is_positive]
  */
 
 /**
- * @typedef {object} Replay The last four arrays are described in viz/raft/lessons/observers.hpp.
- * @property {string} title
- * @property {string} source
- * @property {Step[]} steps
- * @property {string[]} commands The syntax of each command of the language.
+ * @typedef {{request: string, node: string, result: string, reason: string, is_stale: boolean}}
+ *   Call See ClientLog in viz/raft/lessons/observers.hpp.
+ */
+
+/**
+ * @typedef {object} State The cluster after a round.
  * @property {number} time_us
- * @property {number} latency_us The time that a message takes during Play.
  * @property {Server[]} servers
  * @property {Message[]} messages Oldest first.
  * @property {[string, string][]} cuts
- * @property {string[]} sentences
- * @property {Record<string, any>[]} diagram
- * @property {{request: string, node: string, result: string, reason: string}[]} calls
+ * @property {Call[]} calls
+ * @property {string[]} sentences What has happened in the round.
+ * @property {boolean} is_goal_met True if an exercise's goal has held at any time so far.
+ */
+
+/**
+ * @typedef {object} Story What a replay has beside the state after its last round.
+ * @property {string} title
+ * @property {string} source
+ * @property {Step[]} steps
+ * @property {Exercise} [exercise]
+ * @property {string[]} commands The syntax of each command of the language.
+ * @property {number} latency_us The time that a message takes during Play.
+ * @property {State[]} earlier_states The state before each round of the last step. There are none
+ *   for a setup, or if a state is too large.
+ * @property {Record<string, any>[]} diagram See viz/raft/lessons/observers.hpp.
  * @property {{title: string, verdict: string, violation: string}[]} checks
  */
+
+/** @typedef {State & Story} Replay */
 
 export {};

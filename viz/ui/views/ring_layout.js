@@ -10,6 +10,8 @@ const LEFT_PX = 108;
 const OVERHANG = { top: 32, right: 16 };
 /** In a narrower box, the labels are above and below the nodes instead of beside them. */
 const WIDE_PX = 500;
+/** The sizes in such a box. `margin` is beside the outer nodes, and `stretch` limits rx / ry. */
+const NARROW = { radius: 26, labelHeight: LABEL.height, margin: 30, stretch: 1.15 };
 
 /** @typedef {{x: number, y: number}} Point */
 /** @typedef {Point & {width: number, height: number}} Box `x` and `y` are its top left corner. */
@@ -21,8 +23,9 @@ export class RingLayout {
    * @param {string[][]} sides See sidesOf().
    * @param {{width: number, height: number}} size
    * @param {number} zoom
+   * @param {typeof NARROW} [narrow]
    */
-  constructor(names, sides, { width, height }, zoom) {
+  constructor(names, sides, { width, height }, zoom, narrow = NARROW) {
     /** The nodes clockwise from the top. They move only if no line could separate the sides. */
     this.order = sides.every((side) => startsOf(names, side).length <= 1) ? names : sides.flat();
     this.size = { width, height };
@@ -30,8 +33,8 @@ export class RingLayout {
     this.isWide = width >= WIDE_PX * zoom;
     const count = names.length;
     this.radius = zoom * clamp((this.isWide ? 200 : 160) / Math.max(count, 1), 16,
-      this.isWide ? 34 : 26);
-    const labelHeight = (this.isWide ? 30 : LABEL.height) * zoom;
+      this.isWide ? 34 : narrow.radius);
+    const labelHeight = (this.isWide ? 30 : narrow.labelHeight) * zoom;
     /** True if the label of the top node has room beside it. */
     this.isLarge = this.isWide && count <= 5;
     const above = this.radius + (this.isLarge ? 14 * zoom : labelHeight);
@@ -39,8 +42,8 @@ export class RingLayout {
     // With an odd number of nodes, none is at the bottom of the ellipse.
     const lowest = count % 2 === 1 ? Math.cos(Math.PI / Math.max(count, 2)) : 1;
     this.ry = count === 1 ? 0 : Math.max((height - above - below) / (1 + lowest), 40);
-    const beside = this.radius + (this.isWide ? LABEL.width * 0.8 : 30) * zoom;
-    this.rx = Math.min(width / 2 - beside, this.ry * (this.isLarge ? 0.95 : 1.15));
+    const beside = this.radius + (this.isWide ? LABEL.width * 0.8 : narrow.margin) * zoom;
+    this.rx = Math.min(width / 2 - beside, this.ry * (this.isLarge ? 0.95 : narrow.stretch));
     // The ring moves to the left, so that a menu fits into the top right corner.
     const x = this.isLarge ? Math.max(this.rx + this.radius + LEFT_PX * zoom, 0.42 * width) : width;
     this.center = { x: Math.min(x, width / 2), y: count === 1 ? height / 2 : above + this.ry };

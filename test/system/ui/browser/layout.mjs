@@ -41,6 +41,11 @@ export function layoutProblems() {
     return visible;
   };
 
+  // In a narrow window, the page of the lessons scrolls beneath an opaque bar of buttons.
+  const bar = [...document.querySelectorAll(".moves")]
+    .find((each) => getComputedStyle(each).position === "fixed");
+  const barTop = bar?.getBoundingClientRect().top ?? Infinity;
+
   const texts = [];
   const walker = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
   const range = document.createRange();
@@ -58,6 +63,7 @@ export function layoutProblems() {
     for (const rect of range.getClientRects()) {
       if (rect.left < -SLACK_PX) problems.add(`left of the window: ${text}`);
       const visible = visibleRect(element, rect);
+      if (!bar?.contains(element) && visible.top < innerHeight) visible.bottom = Math.min(visible.bottom, barTop);
       if (visible.right - visible.left < SLACK_PX || visible.bottom - visible.top < SLACK_PX) {
         continue;
       }

@@ -14,6 +14,7 @@ import { SKIP_IF_NOT_BUILT, temporaryDirectory, Vizor } from "./vizor.mjs";
 
 const skip = SKIP_IF_NOT_BUILT;
 const PROJECTOR = { width: 1280, height: 720 };
+const PHONE = { width: 390, height: 844 };
 const WIDTHS = [[320, 1400], [390, 1400], [768, 1100], [1280, 720], [1920, 1080]];
 
 async function startLessons(t, ...args) {
@@ -23,8 +24,9 @@ async function startLessons(t, ...args) {
 }
 
 // Opens a tab that must have had no problems when the test `t` ends.
-async function open(t, url) {
-  const { page, problems } = await newTab(url, { viewport: PROJECTOR });
+async function open(t, url, { viewport = PROJECTOR, reducedMotion = "reduce" } = {}) {
+  const { page, problems } = await newTab(url, { viewport });
+  await page.emulateMedia({ reducedMotion });
   t.after(async () => {
     const found = await problems();
     await page.close();
@@ -36,14 +38,66 @@ async function open(t, url) {
 
 const button = (page, name) => page.getByRole("button", { name, exact: true }).first();
 
-// Clicks the buttons with these names in turn, and waits until the position has changed.
-async function move(page, ...names) {
-  const before = await page.textContent("#position");
-  for (const name of names) {
-    await (/^S\d$/.test(name) ? page.locator(`[data-node="${name}"]`) : button(page, name)).click();
-  }
-  await until(`move after ${names}`, async () => (await page.textContent("#position")) !== before);
+// Calls `act`, and waits until the position has changed.
+async function change(page, act) {
+  const hash = () => page.evaluate(() => location.hash);
+  const before = await hash();
+  await act();
+  await until("a new position", async () => (await hash()) !== before);
 }
+
+// Goes to the last round of the step.
+function skipRounds(page) {
+  return page.evaluate(() => document.querySelector('[aria-label="last round"]').click());
+}
+
+// Clicks the buttons with these names in turn, and waits for the end of the new step.
+async function move(page, ...names) {
+  await change(page, async () => {
+    for (const name of names) {
+      await (/^S\d$/.test(name) ? page.locator(`[data-node="${name}"]`) : button(page, name)).click();
+    }
+  });
+  await skipRounds(page);
+}
+
+async function type(page, command) {
+  await page.getByLabel("command").fill(command);
+  await change(page, () => page.keyboard.press("Enter"));
+  await skipRounds(page);
+}
+
+async function goTo(page, id, step) {
+  await page.evaluate((hash) => { location.hash = hash; }, `#lesson=${id}&step=${step}&`);
+  await until(`open ${id}`, () => page.evaluate(() => !location.hash.endsWith("&")));
+}
+
+// Returns the lessons of the course, each with the steps of its replay.
+async function courseOf(vizor) {
+  const lessons = [];
+  for (const lesson of (await vizor.getJson("api/lessons")).course) {
+    const response = await fetch(`${vizor.url}api/lessons/replay`, { method: "POST", body: lesson.text });
+    lessons.push({ ...lesson, ...(await response.json()) });
+  }
+  return lessons;
+}
+
+// Runs in the browser. Returns the boxes that must scroll, and the texts below 13 px.
+function legibilityProblems() {
+  const scrolling = [...document.querySelectorAll("main, .lesson-text, .scrolls")]
+    .filter((box) => box.scrollHeight > box.clientHeight + 1);
+  const small = [...document.querySelectorAll("body *")].filter((each) => each.checkVisibility() &&
+    [...each.childNodes].some((node) => node instanceof Text && node.data.trim() !== "") &&
+    parseFloat(getComputedStyle(each).fontSize) < 13);
+  return [...scrolling.map((box) => `overflows: ${box.textContent.slice(0, 80)}`),
+    ...small.map((each) => `too small: ${each.textContent.slice(0, 40)}`)];
+}
+
+async function assertLegible(page, place) {
+  assert.deepEqual([...await page.evaluate(layoutProblems), ...await page.evaluate(legibilityProblems)], [], place);
+}
+
+const plain = (text) => text.replaceAll(/[*`]/g, "").split("\n")[0].slice(0, 40);
 
 // Returns everything that a student sees of the cluster.
 function stateOf(page) {
@@ -53,28 +107,173 @@ function stateOf(page) {
     ...[...document.querySelectorAll(".log td")].map((cell) => cell.className)]);
 }
 
-test("every lesson plays to its end on a projector, and asks for a prediction", { skip }, async (t) => {
+test("every round of every lesson fits a projector, and a prediction is judged at the end", { skip }, async (t) => {
   const vizor = await startLessons(t);
-  const { course } = await vizor.getJson("api/lessons");
-  assert.ok(course.length >= 13);
+  const course = await courseOf(vizor);
   const page = await open(t, vizor.url);
-  for (const { id, text } of course) {
+  await page.getByLabel("speed").selectOption("By hand");
+  for (const { id, steps, exercise } of course) {
     await until(`open ${id}`, () => page.url().endsWith(`#lesson=${id}`));
-    const answers = [...text.matchAll(/^Right: (.*)$/gm)].map(([, answer]) => answer);
-    assert.ok(answers.length > 0 || id === "free-play", `${id} asks nothing`);
-    for (;;) {
-      const [, step, count] = /Step (\d+) of (\d+)/.exec(await page.textContent("#position"));
-      await page.screenshot({ path: join(ARTIFACTS, `lessons-${id}-${step}.png`) });
-      assert.equal(await page.textContent("#invariants"), "No invariant is broken", `${id}, step ${step}`);
-      assert.deepEqual(await page.evaluate(layoutProblems), [], `${id}, step ${step}`);
-      if (step === count) break;
-      const hasQuestion = await page.isVisible(".predict");
-      await move(page, hasQuestion ? answers.shift() : "Next");
-      assert.equal(await page.isVisible("text=Your prediction was right."), hasQuestion);
+    assert.ok(steps.some(({ question }) => question) || exercise || id === "free-play", `${id} asks nothing`);
+    for (const [i, { question, answers, text }] of steps.entries()) {
+      const next = answers.find((answer) => answer.is_right)?.text ?? (exercise && i === 1 ? "Solution" : "Next");
+      if (i > 0) await change(page, () => button(page, next).click());
+      for (let round = 1; ; round += 1) {
+        await assertLegible(page, `${id}, step ${i + 1}, round ${round}`);
+        const isLast = (await page.textContent("#next")) !== "Next round";
+        if (isLast || /split-vote|figure-8|membership/.test(id)) {
+          await page.screenshot({ path: join(ARTIFACTS, `lessons-${id}-${i + 1}-${round}.png`) });
+        }
+        const shown = await page.textContent(".lesson-text");
+        assert.equal(shown.includes(plain(text)), isLast || !question, `${id}, step ${i + 1}`);
+        assert.equal(shown.includes("Your prediction was right."), isLast && question !== "");
+        if (isLast) break;
+        await page.keyboard.press("PageDown");
+      }
+      assert.equal(await page.textContent("#invariants"), "No invariant is broken", `${id}, step ${i + 1}`);
     }
-    assert.deepEqual(answers, []);
     if (id !== course.at(-1).id) await button(page, "Next lesson").click();
   }
+});
+
+test("Next plays its rounds by itself, in which messages travel unless motion is reduced", { skip }, async (t) => {
+  const { url } = await startLessons(t);
+  for (const reducedMotion of ["no-preference", "reduce"]) {
+    const page = await open(t, `${url}#lesson=election`, { reducedMotion });
+    await page.getByLabel("speed").selectOption("4× speed");
+    await page.evaluate(() => {
+      globalThis.seen = new Set();
+      new MutationObserver(() => {
+        seen.add(document.getElementById("round").textContent);
+        if (document.querySelector(".flights .message")?.getAnimations().length) seen.add("travel");
+      }).observe(document.body, { subtree: true, childList: true, characterData: true });
+    });
+    await page.keyboard.press("ArrowRight");
+    await waitForText(page, "#sentences", /becomes a candidate/);
+    const seen = await page.evaluate(() => [...globalThis.seen]);
+    assert.deepEqual(seen.filter((text) => text.startsWith("Round")), [1, 2, 3].map((i) => `Round ${i} of 3`));
+    assert.equal(seen.includes("travel"), reducedMotion !== "reduce");
+
+    await button(page, "previous round").click();
+    assert.equal(await page.innerText("#sentences"), "S2 and S3 grant their pre-votes: they would vote for S1.");
+    await button(page, "PreVote reply from S2 to S1").click();
+    assert.equal(await button(page, "Deliver").count(), 0, "a message of the past cannot be delivered");
+    await page.keyboard.press("PageUp");
+    await change(page, () => page.keyboard.press("ArrowLeft"));
+    assert.equal(await page.textContent("#position"), "Step 1 of 5");
+  }
+});
+
+test("every step that only delivers messages can be taken by hand", { skip }, async (t) => {
+  const vizor = await startLessons(t);
+  const page = await open(t, vizor.url);
+  let count = 0;
+  for (const { id, steps, exercise } of await courseOf(vizor)) {
+    for (const [i, { deliveries = [], question, text }] of exercise ? [] : steps.entries()) {
+      if (deliveries.length === 0) continue;
+      await goTo(page, id, i);
+      for (let left = deliveries.length; left > 0; left -= 1) {
+        assert.equal(await page.isVisible(".predict:not(.goal)"), question !== "", `${id}, step ${i}`);
+        await assertLegible(page, `${id}, step ${i} by hand`);
+        await page.locator(await page.isVisible(".due") ? ".due" : "button.message").first().press("Enter");
+        await move(page, "Deliver");
+      }
+      await waitForText(page, "#position", new RegExp(`^Step ${i + 1} `));
+      assert.ok((await page.textContent(".lesson-text")).includes(plain(text)), `${id}, step ${i + 1}`);
+      count += 1;
+    }
+  }
+  assert.ok(count >= 15, `only ${count} steps`);
+});
+
+test("the order of the deliveries is free, but another action gets no explanation", { skip }, async (t) => {
+  const page = await open(t, `${(await startLessons(t)).url}#lesson=split-vote&step=3`);
+  assert.match(await page.innerText(".ring"), /S2\s+follower\s+voted for S1/);
+  for (const link of ["S3>S2", "S2>S3", "S3>S1", "S1>S4", "S1>S3"]) await type(page, `deliver ${link}`);
+  assert.match(await page.innerText(".narration"), /Who leads term 3.*2 to go/s);
+  await move(page, "Deliver all");
+  await waitForText(page, ".prose", /never changes its vote/);
+
+  await move(page, "Back");
+  for (const command of ["duplicate S1>S4", "drop S1>S4 1", "stabilize"]) await type(page, command);
+  assert.match(await page.innerText(".lesson-text"), /Each candidate has two votes now\.\s*$/);
+  assert.equal(await page.textContent("#next"), "Rejoin");
+});
+
+test("every exercise is solved, and its link and file are the solution", { skip }, async (t) => {
+  const vizor = await startLessons(t);
+  const page = await open(t, vizor.url);
+  for (const { id, text, steps, exercise } of (await courseOf(vizor)).filter((each) => each.exercise)) {
+    await goTo(page, id, 1);
+    for (const part of ["Hint", "It cannot"]) {
+      await button(page, part).click();
+      await assertLegible(page, `${id}, ${part}`);
+    }
+    await move(page, exercise.reasons.find((reason) => !reason.is_right).text);
+    assert.match(await page.innerText(".goal"), /Either it can, or/);
+    await assertLegible(page, `${id}, a wrong answer`);
+    const reason = exercise.reasons.find((each) => each.is_right)?.text;
+    const solution = text.split("\n").slice(steps[0].last_line).join("\n").replaceAll(/^---(\n.+)+/gm, "");
+    if (reason) await move(page, "It cannot", reason);
+    else for (const command of solution.match(/^[a-z].*/gm)) await type(page, command);
+    const solved = reason ? /That is right/ : /It has happened/;
+    assert.match(await page.innerText(".goal"), solved, id);
+
+    const link = await open(t, page.url());
+    assert.match(await link.innerText(".goal"), solved, id);
+    assert.equal(await link.isVisible("#origin"), false);
+    const [download] = await Promise.all([page.waitForEvent("download"), button(page, "Save").click()]);
+    await change(link, async () => link.setInputFiles("#file", await download.path()));
+    assert.equal(await link.isVisible("#origin"), true);
+    await change(link, () => link.getByRole("slider").press("End"));
+    assert.match(await link.innerText(".goal"), solved, id);
+  }
+});
+
+test("the two easiest exercises need only the mouse, and a link cannot cheat", { skip }, async (t) => {
+  const { url } = await startLessons(t);
+  const page = await open(t, `${url}#lesson=two-leaders`);
+  await move(page, "S1", "Cut off");
+  await move(page, "S2", "Fire election timer");
+  for (let i = 0; i < 4; i += 1) await move(page, "Deliver all");
+  assert.match(await page.innerText(".goal"), /It has happened/);
+  await move(page, "Next lesson");
+  await move(page, "S1", "Write");
+  for (let i = 0; i < 2; i += 1) await move(page, "Deliver all");
+  await move(page, "S3", "Local read");
+  assert.match(await page.innerText(".goal"), /It has happened/);
+  assert.match(await page.innerText("#requests"), /“0” stale/);
+
+  const cheat = await open(t, `${url}#lesson=one-term&do=log+S2+2`);
+  await waitForText(cheat, "#error", /allows only what its controls offer/);
+});
+
+test("on a phone, each question and its picture fit one screen", { skip }, async (t) => {
+  const vizor = await startLessons(t);
+  const page = await open(t, vizor.url, { viewport: PHONE });
+  for (const { id, steps } of await courseOf(vizor)) {
+    for (const [i, { question }] of steps.entries()) {
+      if (!question) continue;
+      await goTo(page, id, i);
+      const [top, logs, buttons] = await Promise.all([".predict:not(.goal)", ".log", ".moves"]
+        .map((name) => page.locator(name).boundingBox()));
+      assert.ok(logs.y + logs.height - top.y < buttons.y - 100, `${id}, step ${i}: no room for the browser's bars`);
+      await assertLegible(page, `${id}, step ${i}`);
+    }
+  }
+});
+
+test("a removed server and the changes of membership are labeled", { skip }, async (t) => {
+  const page = await open(t, `${(await startLessons(t)).url}#lesson=membership&step=99`);
+  assert.match(await page.innerText('[data-node="S3"]'), /removed/);
+  assert.match(await page.innerText(".log"), /add S4.*promote S4.*remove S3/s);
+  const diagram = () => page.getAttribute("canvas", "aria-label");
+  assert.match(await diagram(), /refused/);
+  await goTo(page, "split-vote", 3);
+  assert.doesNotMatch(await diagram(), /candidate/);
+  await button(page, "Show earlier ones").click();
+  await button(page, "earlier messages").click();
+  assert.match(await diagram(), /candidate/);
 });
 
 test("a student branches from Figure 8, goes back, and reopens the link and the file", { skip }, async (t) => {
@@ -102,7 +301,7 @@ test("a student branches from Figure 8, goes back, and reopens the link and the 
   await move(page, "S5", "Restart");
   await move(page, "S5", "Fire election timer");
   await move(page, "Deliver all");
-  assert.match(await page.innerText("#sentences"), /S2 refuses S5 its pre-vote: the request is from an older term/);
+  assert.match(await page.innerText("#sentences"), /S2, S3 and S4 refuse S5 their pre-votes: the request is from an older term/);
   const branch = await stateOf(page);
 
   const other = await open(t, page.url());
@@ -129,8 +328,7 @@ test("Play elects a leader and is one command, and a server's menu writes, reads
   const leader = await page.getAttribute('[data-role="leader"]', "data-node");
   await move(page, leader, "Write");
   assert.match(await page.innerText("#requests"), /write x=1\s+waiting/);
-  await page.getByLabel("command").fill("stabilize");
-  await move(page, "Run");
+  await type(page, "stabilize");
   await move(page, leader, "Cut off");
   await move(page, leader, "Local read");
   await move(page, leader, "Read");
@@ -182,6 +380,15 @@ test("the guide's lesson plays, travels in its link, and opens after an edit", {
   await waitForText(page, ".prose", /^<img src=x/);
 });
 
+test("the guide's exercise has a solution, and is labeled as a link's own script", { skip }, async (t) => {
+  const guide = await readFile(new URL("../../../../docs/guides/raft-lessons.md", import.meta.url), "utf8");
+  const [, script] = [...guide.matchAll(/```scenario\n(.*?)```/gs)].at(-1);
+  const page = await open(t, `${(await startLessons(t)).url}#${new URLSearchParams({ script })}`);
+  assert.equal(await page.isVisible("#origin"), true);
+  await move(page, "Solution");
+  assert.match(await page.innerText(".goal"), /It has happened/);
+});
+
 test("a broken invariant is shown in the header", { skip }, async (t) => {
   // Each server is told that it is the only member.
   const script = "members A\nlog A 1\nmembers B\nlog B 1\ntimeout A\ntimeout B\n";
@@ -201,10 +408,10 @@ test("a step after 500 others", { skip }, async (t) => {
     times.push(await page.evaluate(() => new Promise((resolve) => {
       const start = performance.now();
       new MutationObserver(() => requestAnimationFrame(() => resolve(performance.now() - start)))
-        .observe(document.getElementById("position"), { subtree: true, characterData: true });
+        .observe(document.getElementById("own"), { subtree: true, characterData: true });
       document.querySelector(".moves button").click();
     })));
   }
-  assert.equal(await page.textContent("#position"), "Step 1 of 1, and 492 of yours");
+  assert.match(await page.textContent("#own"), /has 492 actions/);
   console.log(`# a step after 500 others: ${percentiles(times).text}; the aim is 100 ms`);
 });
