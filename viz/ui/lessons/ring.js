@@ -63,15 +63,24 @@ function remarkOf({ name, role, vote, is_removed: isRemoved }, trouble) {
 }
 
 /**
+ * Returns true if a server has voted in an election that is still open.
+ * @param {Server} server
+ * @param {Server[]} servers
+ */
+function hasOpenVote({ vote, term }, servers) {
+  return servers.some((each) =>
+    each.name === vote && each.term === term && each.role === "candidate");
+}
+
+/**
  * Returns a line from each candidate to each server that has voted for it.
  * @param {Server[]} servers
  * @param {RingLayout} layout
  */
 function voteLines(servers, { places }) {
-  return servers.flatMap(({ name, vote, term }) => {
-    const candidate = servers.find((each) => each.name === vote && each.term === term);
+  return servers.filter((server) => hasOpenVote(server, servers)).flatMap(({ name, vote }) => {
     const [from, to] = [places.get(name), places.get(vote)];
-    return candidate?.role === "candidate" && from && to ? [{ style: "ballot", from, to }] : [];
+    return from && to ? [{ style: "ballot", from, to }] : [];
   });
 }
 
@@ -158,7 +167,10 @@ export class Ring {
       size.height < LOW_PX ? SIZES.low : SIZES.high);
     this.element.classList.toggle("crowded", layout.radius < 25 * zoom);
     this.element.classList.toggle("many", names.length > 5);
-    for (const server of servers) this.#drawServer(server, state, layout, chosen);
+    for (const server of servers) {
+      this.#drawServer(server, state, layout, chosen);
+      this.nodes.get(server.name)?.element.classList.toggle("voted", hasOpenVote(server, servers));
+    }
     const messages = moment.state.messages.slice(0, MESSAGES_SHOWN);
     const routes = messages.flatMap((message) => {
       const [from, to] = [layout.places.get(message.from), layout.places.get(message.to)];
@@ -189,6 +201,8 @@ export class Ring {
     const model = { role, votes: Array(votes), timerAt: 0, timerUs: isVoter(server) ? timerUs : 0 };
     view.draw(node, model, server.timer_elapsed_us ?? 0, quorum);
     view.moveTo(place, layout.radius);
+    const side = Math.sign(Math.round(place.x - layout.center.x));
+    view.element.style.setProperty("--side", String(side));
     const remark = remarkOf(server, node.state ?? "");
     if (remark !== null) setText(view.note, remark);
     view.element.classList.toggle("is-removed", server.is_removed);
