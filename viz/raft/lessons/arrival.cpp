@@ -102,6 +102,12 @@ struct ArrivalWriter {
     if (after.role != RaftRole::leader) {
       return Remark{{from, "{0} is not the leader, and refuses what @ ha[s|ve] forwarded.", to}};
     }
+    if (!has_effect) {
+      return Remark{{from,
+                     "{0} appends nothing now for what @ ha[s|ve] forwarded. It accepts each "
+                     "forwarded request at most once.",
+                     to}};
+    }
     return Remark{{from, "{0} receives the request[|s] that @ ha[s|ve] forwarded.", to}};
   }
 
@@ -127,9 +133,10 @@ struct ArrivalWriter {
 
   // Words a message that only a leader expects, and only from a member.
   Result word_unexpected(const std::string& noun) const {
-    const char* reason =
-        before.role == RaftRole::leader ? "[it is|they are] no member[|s]" : "it is not the leader";
-    return Remark{{from, "{0} ignores the " + noun + " of @, because " + reason + ".", to}};
+    const char* reason = before.role == RaftRole::leader
+                             ? ", which [is|are] no longer [a member|members]."
+                             : ", because {0} is not the leader.";
+    return Remark{{from, "{0} ignores the " + noun + " of @" + reason, to}};
   }
 
   Result word_acknowledgment() const {
@@ -171,6 +178,22 @@ Remark word_stale_term(const Arrival& arrival) {
            message.term.value}};
 }
 
+Remark word_stale_incarnation(const Arrival& arrival) {
+  const raft::Message& message = arrival.message;
+  const auto* vote = std::get_if<raft::VoteReply>(&message.body);
+  const auto* append = std::get_if<raft::AppendReply>(&message.body);
+  const bool is_needed_vote = vote != nullptr && vote->granted && !vote->pre_vote &&
+                              arrival.before.role == RaftRole::candidate;
+  const bool is_acknowledgment =
+      append != nullptr && append->accepted && arrival.before.sender_match;
+  std::string pattern = "{0} ignores the repl[y|ies] of @, which ha[s|ve] restarted since.";
+  if (message.term == arrival.before.term && (is_needed_vote || is_acknowledgment)) {
+    pattern +=
+        " The paper would count [it|them], but graftd allows for a disk that was rolled back.";
+  }
+  return {{message.from.text, pattern, message.to.text}};
+}
+
 }  // namespace
 
 Receiver::Receiver(const raft::Raft& raft, const NodeId& sender)
@@ -192,10 +215,7 @@ std::optional<Remark> word_arrival(const Arrival& arrival, const Receiver& after
     return word_stale_term(arrival);
   }
   if (arrival.result == "stale-incarnation") {
-    return Remark{{message.from.text,
-                   "{0} ignores the repl[y|ies] of @, which ha[s|ve] restarted since. The paper "
-                   "would count [it|them], but graftd allows for a disk that was rolled back.",
-                   message.to.text}};
+    return word_stale_incarnation(arrival);
   }
   return std::visit(ArrivalWriter{arrival, after, has_effect}, message.body);
 }

@@ -51,9 +51,11 @@ bool leads_term(const Subject& subject) {
 
 bool has_entry(const Subject& subject) { return find_entry(subject) > 0; }
 
-// A snapshot does not show which entries it has replaced.
-bool lacks_entry(const Subject& subject) {
-  return !has_entry(subject) && viz::get_uint(subject.server, "base").value_or(0) == 0;
+bool lacks_entry(const Subject& subject) { return !has_entry(subject); }
+
+// Returns true if the server's snapshot, which does not show its entries, may have the argument.
+bool may_hide_entry(const Subject& subject) {
+  return lacks_entry(subject) && viz::get_uint(subject.server, "base") != 0;
 }
 
 bool has_committed(const Subject& subject) {
@@ -162,7 +164,12 @@ bool Condition::holds(const json::array& servers, const json::array& calls) cons
     }
     ++candidates;
     const auto passes = [&](const Test& test) {
-      return predicates[test.predicate].holds({server.as_object(), servers, calls, test.argument});
+      const Predicate& predicate = predicates[test.predicate];
+      const Subject subject{server.as_object(), servers, calls, test.argument};
+      if (predicate.argument == "KEY=VALUE" && may_hide_entry(subject)) {
+        return count_ == 0;  // What is unknown must not help to reach the goal.
+      }
+      return predicate.holds(subject);
     };
     if (std::ranges::all_of(tests_, passes)) {
       ++passed;

@@ -153,10 +153,10 @@ class Runner {
 
   void execute(const std::string& command) {
     const CommandKind kind = scenarios::kind_of_command(command);
-    if (goal_.has_begun() && kind != CommandKind::delivery && kind != CommandKind::control) {
+    if (goal_.has_begun() && !scenarios::is_on_page(kind)) {
       throw scenarios::CommandError(
-          "an exercise allows only what its controls offer; use deliver, stabilize, drop, "
-          "duplicate, timeout, play, crash, start, cut, heal, put, get or local_get");
+          "an exercise allows only what its controls offer; the command box suggests those "
+          "commands");
     }
     rounds_.before_command(kind);
     deliveries_.before_command(kind);
@@ -180,7 +180,9 @@ json::object replay(std::string_view script, const std::function<void(std::size_
   json::object result = Runner(on_line).run(outline);
   result["title"] = viz::string_value(outline.title);
   result["source"] = viz::string_value(outline.source);
-  result["commands"] = viz::to_json_array(scenarios::basic_command_usages(), viz::string_value);
+  result["commands"] = viz::to_json_array(
+      outline.exercise ? scenarios::page_command_usages() : scenarios::basic_command_usages(),
+      viz::string_value);
   result["latency_us"] = scenarios::ScenarioCluster::latency.count();
   if (outline.exercise) {
     result["exercise"] = exercise_to_json(*outline.exercise);

@@ -2,6 +2,7 @@
 
 #include "core/kv/command.hpp"
 #include "viz/json_value.hpp"
+#include "viz/raft/lessons/state.hpp"
 #include "viz/raft/lessons/wording.hpp"
 
 #include <algorithm>
@@ -32,16 +33,6 @@ Sentence word_lost_message(const raft::Message& message, Loss loss) {
   return {to, "The network drops {0}’s {1} to @.", from, word_message(message).title};
 }
 
-// Returns a text such as "c-3:1", or an empty string if the entry is no write in a session.
-std::string session_key_of(const Entry& entry) {
-  if (!kv::is_session_write(entry.payload)) {
-    return "";
-  }
-  const kv::SessionKey key =
-      std::get<kv::SessionWrite>(kv::decode_command(entry.payload).value()).key;
-  return fmt::format("{}:{}", key.id, key.sequence);
-}
-
 }  // namespace
 
 std::vector<Sentence> RetryFinder::on_apply(const NodeId& node,
@@ -50,19 +41,27 @@ std::vector<Sentence> RetryFinder::on_apply(const NodeId& node,
   std::vector<Sentence> sentences;
   for (Index index = std::max(apply.first, applied_.next()); index <= apply.last;
        index = index.next()) {
-    const Revision revision = apply.revisions.at(index.value - apply.first.value);
-    const std::string key = log.contains(index) ? session_key_of(log.at(index)) : "";
-    if (writes_.contains(key)) {
+    applied_ = index;
+    const std::optional<kv::Command> command =
+        log.contains(index) ? kv::decode_command(log.at(index).payload) : std::nullopt;
+    if (!command) {
+      continue;
+    }
+    if (const auto* open = std::get_if<kv::OpenSession>(&*command)) {
+      sessions_.insert(kv::session_id(open->nonce, index));
+    }
+    const auto* write = std::get_if<kv::SessionWrite>(&*command);
+    if (write == nullptr || !sessions_.contains(write->key.id)) {
+      continue;
+    }
+    const std::string key = fmt::format("{}:{}", write->key.id, write->key.sequence);
+    if (const auto [first, is_new] = writes_.emplace(key, index); !is_new) {
       sentences.emplace_back(node.text,
                              "@ skip[s|] entry {0}: entry {1} has already made the write {2}.",
                              index.value,
-                             writes_.at(key).value,
+                             first->second.value,
                              key);
-    } else if (!key.empty() && revision != revision_) {
-      writes_[key] = index;
     }
-    applied_ = index;
-    revision_ = revision;
   }
   return sentences;
 }
@@ -87,10 +86,14 @@ void RoundReport::add(Remark remark) {
     return line.remark.is_routine == remark.is_routine &&
            line.remark.sentence.is_like(remark.sentence);
   };
-  const auto line = std::ranges::find_if(lines_, is_like);
-  if (line == lines_.end()) {
+  // The sentences about one server must keep their order, so the search stops at its latest one.
+  const auto has_name = [&](const Line& line) { return std::ranges::count(line.names, name) > 0; };
+  const auto line = std::find_if(lines_.rbegin(), lines_.rend(), [&](const Line& each) {
+    return is_like(each) || has_name(each);
+  });
+  if (line == lines_.rend() || !is_like(*line)) {
     lines_.push_back({std::move(remark), {name}});
-  } else if (std::ranges::count(line->names, name) == 0) {
+  } else if (!has_name(*line)) {
     line->names.push_back(name);
   }
   if (lines_.size() > sentences_max) {
@@ -127,9 +130,12 @@ void RoundReport::on_event(const event::Event& event) {
     const raft::Log& log = cluster_->replica_of(event.node).raft().log();
     std::ranges::move(retries_.on_apply(event.node, *apply, log), std::back_inserter(effects_));
   }
+  const auto* append = std::get_if<event::LogAppend>(&event.body);
+  const bool changes_members = append != nullptr && append->entries.front().op == "config";
+  const std::string label = changes_members ? change_at(*cluster_, event.node, append->first) : "";
   // The sentence about the arrival of a follower's request says enough.
   const bool is_repetition = arrival_ && std::holds_alternative<event::ReadIndex>(event.body);
-  if (std::optional<Sentence> sentence = word_event(event); sentence && !is_repetition) {
+  if (std::optional<Sentence> sentence = word_event(event, label); sentence && !is_repetition) {
     effects_.push_back(*std::move(sentence));
   }
 }
@@ -188,6 +194,9 @@ void RoundReport::on_heal(const NodeId& a, const NodeId& b) {
 void RoundReport::on_request(const NodeId& id,
                              kv::RequestId request_id,
                              const kv::Request& request) {
+  if (!cluster_->is_running(id)) {
+    return add({{id.text, "@ [is|are] down, so a client’s request fails."}});
+  }
   add({{word_request(request), "{0} gets [a request|requests] from a client: @.", id.text}});
   requests_.emplace(request_id, Request{id, request});
 }

@@ -25,7 +25,7 @@ class RetryFinder {
 
  private:
   Index applied_;
-  Revision revision_{1};                 // The revision of the store at `applied_`.
+  std::set<std::string> sessions_;       // The IDs of those that were opened.
   std::map<std::string, Index> writes_;  // The entry of each write in a session, such as "c-3:1".
 };
 

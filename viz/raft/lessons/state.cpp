@@ -79,8 +79,10 @@ std::string role_of(const raft::Raft& raft, const NodeId& id) {
 json::array store_to_json(const kv::StateMachine& store) {
   json::array pairs;
   const kv::RangeOp all{.range = kv::prefix_range(""), .limit = keys_shown_max};
-  for (const kv::KeyValue& kv : store.range(all).kvs) {
-    pairs.push_back(viz::string_value(fmt::format("{}={}", kv.key, kv.versioned.value.view())));
+  for (const kv::KeyValue& pair : store.range(all).kvs) {
+    kv::Value value = pair.versioned.value;
+    const std::string_view bytes = value.load() ? value.view() : "…";
+    pairs.push_back(viz::string_value(fmt::format("{}={}", pair.key, bytes)));
   }
   return pairs;
 }
@@ -151,6 +153,18 @@ json::array servers_to_json(const scenarios::ScenarioCluster& cluster,
     servers.push_back(std::move(server));
   }
   return servers;
+}
+
+std::string change_at(const scenarios::ScenarioCluster& cluster, const NodeId& id, Index index) {
+  const raft::Log& log = cluster.replica_of(id).raft().log();
+  if (!log.contains(index)) {
+    return "";
+  }
+  LogWriter entries(cluster.disk_of(id));
+  for (Index i = log.base().index.next(); i <= index; i = i.next()) {
+    entries.add(log.at(i));
+  }
+  return std::string(viz::get_string(entries.finish().back().as_object(), "change"));
 }
 
 json::object message_to_json(const scenarios::Packet& packet, Duration now) {

@@ -15,6 +15,8 @@ namespace graftd::lessons {
 // Returns one Server for each server. `removed` are those whose removal is committed.
 boost::json::array servers_to_json(const scenarios::ScenarioCluster& cluster,
                                    const std::set<NodeId>& removed);
+// Returns the "change" of a running server's Entry, such as "add S4", or an empty string.
+std::string change_at(const scenarios::ScenarioCluster& cluster, const NodeId& id, Index index);
 // Returns a Message. `now` is ScenarioCluster::now().
 boost::json::object message_to_json(const scenarios::Packet& packet, Duration now);
 // Returns a pair of names for each link that is cut.

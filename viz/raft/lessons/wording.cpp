@@ -198,6 +198,7 @@ struct EventWriter {
 
   const std::string& node;
   Term term;
+  const std::string& label;
 
   template <class... Arguments>
   Result say(std::string_view pattern, const Arguments&... arguments) const {
@@ -263,9 +264,12 @@ struct EventWriter {
 
   Result operator()(const event::LogAppend& append) const {
     const std::string range = word_entries(append.first, append.entries.back().index);
-    return append.entries.size() == 1
-               ? say("@ append[s|] {0} ({1}).", range, word_entry(append.entries.front()))
-               : say("@ append[s|] {0}.", range);
+    if (append.entries.size() > 1) {
+      return say("@ append[s|] {0}.", range);
+    }
+    return say("@ append[s|] {0} ({1}).",
+               range,
+               label.empty() ? word_entry(append.entries.front()) : label);
   }
 
   Result operator()(const event::LogTruncate& truncate) const {
@@ -308,14 +312,6 @@ struct EventWriter {
     return say("@ replace[s|] [its|their] state with {0}’s snapshot as of entry {1}.",
                install.from.text,
                install.position.index.value);
-  }
-
-  Result operator()(const event::ConfigurationChange& change) const {
-    const std::vector<NodeId> voters = change.configuration.voters();
-    if (change.phase == "committed" || voters == change.old_voters) {
-      return std::nullopt;
-    }
-    return say("For @, the voters are now {0}.", list_servers(voters));
   }
 
   template <class Other>
@@ -364,8 +360,8 @@ std::string word_change(const Configuration& before, const Configuration& after)
   return "";
 }
 
-std::optional<Sentence> word_event(const event::Event& event) {
-  return std::visit(EventWriter{event.node.text, event.term}, event.body);
+std::optional<Sentence> word_event(const event::Event& event, const std::string& label) {
+  return std::visit(EventWriter{event.node.text, event.term, label}, event.body);
 }
 
 std::string label_event(const event::Event& event) {

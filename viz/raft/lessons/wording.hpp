@@ -38,8 +38,9 @@ std::string word_entries(Index first, Index last);
 std::string word_change(const Configuration& before, const Configuration& after);
 
 // Returns a sentence about an event, with the reason if the event has one. Returns nullopt for an
-// event that a student need not know of.
-std::optional<Sentence> word_event(const event::Event& event);
+// event that a student need not know of. Unless it is empty, `label` names the entry that the event
+// has appended.
+std::optional<Sentence> word_event(const event::Event& event, const std::string& label);
 
 // Returns a short label for the event's mark in the message diagram, or an empty string if it has
 // no mark.

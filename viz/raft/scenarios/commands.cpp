@@ -756,6 +756,16 @@ CommandKind kind_of_command(std::string_view line) {
 
 std::vector<std::string_view> basic_command_usages() { return usages_of(basic_commands); }
 
+std::vector<std::string_view> page_command_usages() {
+  std::vector<std::string_view> usages;
+  for (const Command& command : basic_commands) {
+    if (is_on_page(command.kind)) {
+      usages.push_back(command.usage);
+    }
+  }
+  return usages;
+}
+
 std::vector<std::string_view> test_command_usages() { return usages_of(test_commands); }
 
 }  // namespace graftd::scenarios

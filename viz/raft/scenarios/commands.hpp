@@ -68,12 +68,17 @@ enum class CommandKind : std::uint8_t {
   other
 };
 
+inline bool is_on_page(CommandKind kind) {
+  return kind == CommandKind::delivery || kind == CommandKind::control;
+}
+
 // Returns the kind of the command in `line`. Throws CommandError if there is no such command.
 CommandKind kind_of_command(std::string_view line);
 
 // Return the syntax of each command, such as "put S KEY=VALUE [as SESSION:N]". The lessons suggest
 // only the basic commands, because they show neither the output nor the effect of most others.
 std::vector<std::string_view> basic_command_usages();
+std::vector<std::string_view> page_command_usages();  // The basic ones that are is_on_page().
 std::vector<std::string_view> test_command_usages();
 
 }  // namespace graftd::scenarios

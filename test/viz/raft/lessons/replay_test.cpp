@@ -132,7 +132,7 @@ TEST_CASE("the rounds of a step are limited in number and in their total size") 
   const boost::json::object result = run(long_logs + writes);
   CHECK(boost::json::serialize(result.at("earlier_states")).size() < (1 << 20) + 100);
   CHECK(result.at("servers").at(0).at("commit") == 2 + 26 * 40);
-  CHECK(result.at("sentences").as_array().back().as_string().starts_with("S1 commits entry 1042"));
+  CHECK(contains(boost::json::serialize(result.at("sentences")), "S1 commits entry 1042"));
 }
 
 TEST_CASE("a message that is ignored has a reason") {
@@ -147,12 +147,12 @@ TEST_CASE("a message that is ignored has a reason") {
       {five + "deliver S1>S2\nduplicate S2>S1\n\ndeliver S2>S1\n", "already counted"},
       {"cluster S1 S2 S3\ntimeout S1\ndeliver S1>*\ndeliver S2>S1\n\ndeliver S3>S1\n",
        "late pre-vote"},
-      {written + "crash S1\nstart S1\n\ndeliver S2>S1\n", "it is not the leader"},
+      {written + "crash S1\nstart S1\n\ndeliver S2>S1\n", "S1 is not the leader"},
       {written + "duplicate S2>S1\ndeliver S2>S1 1\n\ndeliver S2>S1\n", "no new entry"},
       {written + "duplicate S1>S3\ndeliver S1>S3 1\n\ndeliver S1>S3\n", "already has entry 3"},
       {elected + "put S1 x=1\nhold old S1>S2\n" + replaced + "\nrelease old\n", "from term 2"},
       {elected + "put S2 x=1\ncrash S1\nstart S1\n\ndeliver S2>S1\n", "is not the leader"},
-      {elected + "get S2 x\ncrash S1\nstart S1\n\ndeliver S2>S1\n", "it is not the leader"},
+      {elected + "get S2 x\ncrash S1\nstart S1\n\ndeliver S2>S1\n", "S1 is not the leader"},
       {elected + "put S1 x=1\nstabilize S1 S2\ncrash S1\ntimeout S3\n\ndeliver S3>S2\n",
        "its own log is more up to date"}};
   for (const auto& [script, reason] : cases) {
@@ -168,6 +168,48 @@ TEST_CASE("a retried write that is skipped has a sentence") {
   CHECK_FALSE(contains(rounds_of(session + write), "skips"));
   CHECK(contains(rounds_of(session + write + write),
                  "S1 skips entry 5: entry 4 has already made the write c-3:1."));
+}
+
+TEST_CASE("a retried delete is skipped even if the first attempt found nothing") {
+  const std::string removal = "delete S1 x as c-3:1\nstabilize\n";
+  const std::string opened = elected + "open_session S1 c\nstabilize\n";
+  CHECK(contains(rounds_of(opened + removal + "\n" + removal), "S1 skips entry 5"));
+  CHECK_FALSE(contains(rounds_of(elected + "put S1 x=1\n" + removal + "\n" + removal), "skips"));
+}
+
+TEST_CASE("a sentence claims only what is true of its case") {
+  const std::string restart = "crash S2\nstart S2\n\ndeliver S2>S1\n";
+  CHECK(contains(rounds_of(candidate + "deliver S1>S2\n" + restart), "The paper would count"));
+  CHECK_FALSE(
+      contains(rounds_of("cluster S1 S2 S3\ntimeout S1\ndeliver S1>S2\n" + restart), "paper"));
+  CHECK(contains(rounds_of(elected + "crash S2\n\nput S2 x=1\n"), "S2 is down"));
+  CHECK(contains(
+      rounds_of(elected + "put S2 x=1\nduplicate S2>S1\ndeliver S2>S1 1\n\ndeliver S2>S1\n"),
+      "at most once"));
+  CHECK(
+      contains(rounds_of(elected + "remove S1 S3\nstabilize\n"), "S1 appends entry 3 (remove S3)"));
+}
+
+TEST_CASE("the sentences about one server keep their order when others are merged with them") {
+  const std::string text =
+      rounds_of("members a b c\nlog a 3 3\nlog b 3 2 2\nlog c 3 2\n\ntimeout a\nstabilize\n");
+  CAPTURE(text);
+  CHECK(contains(text, "c deletes entry 2: the leader has another entry 2. c appends entry 2"));
+}
+
+TEST_CASE("a large value can be in the state of any round") {
+  const std::string put = "put S1 x=" + std::string(5000, 'a') + "\nstabilize\n";
+  const std::string script = elected + put + "get S1 x\nstabilize\nlocal_get S1 x\n";
+  CHECK(contains(text_of(script, "servers"), "\"x=aaa"));
+}
+
+TEST_CASE("a write that a snapshot has replaced has not disappeared") {
+  const std::string script =
+      "Goal: No server has x=1\nWrong: No.\noption snapshot_bytes_max 390\n"
+      "option trailing_logs 0\ncluster S1 S2 S3\ntimeout S1\nstabilize\nput S1 x=1\n\n" +
+      repeat("put S1 y=1\nplay 300\n", 10);
+  REQUIRE_FALSE(contains(text_of(script, "servers"), R"("content":"x=1")"));
+  CHECK(text_of(script, "is_goal_met") == "false");
 }
 
 TEST_CASE("the marks in a pattern do not apply to a student's data") {
