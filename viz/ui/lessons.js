@@ -9,6 +9,7 @@ import { byId, el, setText } from "./core/dom.js";
 import { resizeHook } from "./core/paint.js";
 import { sanitize } from "./core/sanitize.js";
 import { initTheme } from "./core/theme.js";
+import { releaseFocusAfterClick } from "./lessons/controls.js";
 import { Diagram } from "./lessons/diagram.js";
 import { Invariants } from "./lessons/invariants.js";
 import { Logs } from "./lessons/logs.js";
@@ -45,9 +46,17 @@ function draw() {
   if (!lesson) return;
   document.title = `${sanitize(titleOf(lesson), 80)} · graftd lessons`;
   // Browsers limit how often the address may change.
+  if (!session.isPlaying && !session.isBusy) updateAddress();
+}
+
+/** If a move has discarded the student's commands, the browser's Back button restores them. */
+function updateAddress() {
   const fragment = session.fragment(false);
-  if (session.isPlaying || session.isBusy || fragment === location.hash) return;
-  history.replaceState(null, "", fragment);
+  if (fragment === location.hash) return;
+  const countCommands = (/** @type {string} */ hash) =>
+    new URLSearchParams(hash.slice(1)).getAll("do").length;
+  const hasDiscarded = countCommands(fragment) === 0 && countCommands(location.hash) > 1;
+  history[hasDiscarded ? "pushState" : "replaceState"](null, "", fragment);
 }
 
 function drawCourse() {
@@ -68,6 +77,7 @@ function save() {
   URL.revokeObjectURL(url);
 }
 
+releaseFocusAfterClick(course);
 course.addEventListener("change", () => {
   const lesson = session.lessons[course.selectedIndex];
   if (lesson) void session.open(lesson);

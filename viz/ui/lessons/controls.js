@@ -6,10 +6,23 @@ import { el, setAttribute, setText } from "../core/dom.js";
 const SPEEDS =
   [[0, "By hand"], [0.5, "½× speed"], [1, "1× speed"], [2, "2× speed"], [4, "4× speed"]];
 
+/**
+ * After a choice with the mouse, passes the focus on, so that the arrow keys move in the lesson.
+ * @param {HTMLElement} select
+ */
+export function releaseFocusAfterClick(select) {
+  let isClicked = false;
+  select.addEventListener("pointerdown", () => { isClicked = true; });
+  select.addEventListener("blur", () => { isClicked = false; });
+  select.addEventListener("change", () => isClicked && select.blur());
+}
+
 export class Controls {
   /** @param {import("./session.js").Session} session */
   constructor(session) {
     this.session = session;
+    /** The lesson whose commands the box suggests. @type {import("./types.js").Replay|null} */
+    this.outline = null;
     this.input = el("input",
       { "aria-label": "command", placeholder: "Type a command", list: "commands" });
     Object.assign(this.input, { spellcheck: false, autocapitalize: "off" });
@@ -39,6 +52,7 @@ export class Controls {
       session.rounds.speed = Number(this.speed.value);
       if (session.rounds.speed === 0) session.rounds.goTo(session.rounds.round);
     });
+    releaseFocusAfterClick(this.speed);
     this.back.addEventListener("click", () => this.#goBack());
     this.play.addEventListener("click", () => void this.#togglePlay());
     this.next.addEventListener("click", () => void this.#nextMove()?.run());
@@ -59,7 +73,13 @@ export class Controls {
       target instanceof Element && target.closest(selector) !== null;
     if (altKey || ctrlKey || metaKey || shiftKey || isIn("dialog")) return null;
     if (key.startsWith("Arrow") && isIn("input")) return null;
-    if (key === "ArrowRight" || key === "PageDown") return () => this.next.click();
+    if (key === "ArrowRight" || key === "PageDown") {
+      // One key too many must not discard a student's work or a lecturer's demonstration.
+      const { isExperiment, rounds } = this.session;
+      return () => (isExperiment && rounds.round === rounds.last ? null : this.next.click());
+    }
+    const pauses = key === "." ? !isIn("input") : key === " " && !isIn("input, select, button, a");
+    if (pauses) return () => this.play.click();
     if (key === "ArrowLeft" || key === "PageUp") return () => this.back.click();
     const scrolls = [document.scrollingElement, document.activeElement]
       .some((box) => box && box.scrollHeight > box.clientHeight + 4);
@@ -96,7 +116,7 @@ export class Controls {
     if (rounds.round < rounds.last) return { label: "Next round", run: () => rounds.next() };
     const following = lessons.find((_, i) => lessons[i - 1] === lesson);
     const leave = following ? { label: "Next lesson", run: () => session.open(following) } : null;
-    // One key too many must neither reveal a solution nor discard the student's work.
+    // The next step of an exercise is its solution, which has a button of its own.
     if (outline?.exercise && step === 1) {
       return commands.length === 0 || session.isSolved ? leave : null;
     }
@@ -115,10 +135,14 @@ export class Controls {
     if (!outline) return;
     setText(this.position, `Step ${step} of ${outline.steps.length}`);
     Object.assign(this.slider, { min: 1, max: outline.steps.length, value: step });
+    // A slip must not reveal a solution. The later steps of a saved file are a student's answer.
+    const isOwn = this.session.lesson?.id === "";
+    this.slider.disabled = Boolean(outline.exercise) && step === 1 && !isOwn;
     setText(this.play, isPlaying || rounds.isRunning ? "Pause" : "Play");
     const isOnTrack = outline.exercise ? step > 1 || this.session.isSolved : !isExperiment;
     setAttribute(this.next, "class", isOnTrack ? "primary" : null);
-    if (this.usages.childElementCount > 0) return;
-    this.usages.append(...outline.commands.map((value) => el("option", { value })));
+    if (outline === this.outline) return;
+    this.outline = outline;
+    this.usages.replaceChildren(...outline.commands.map((value) => el("option", { value })));
   }
 }

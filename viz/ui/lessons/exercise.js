@@ -1,6 +1,6 @@
 // The box of an exercise: its goal, its hint, and the reasons for "It cannot".
 
-import { delegateClick, el } from "../core/dom.js";
+import { delegateClick, el, setText } from "../core/dom.js";
 import { sanitize } from "../core/sanitize.js";
 import { markUp, paragraphs, verdict } from "./prose.js";
 
@@ -15,6 +15,7 @@ export class ExerciseBox {
     this.exercise = undefined;
     /** What is unfolded: "reasons", "hint" or "". */
     this.unfolded = "";
+    this.title = el("h2");
     this.status = el("div", { class: "status", "aria-live": "polite" });
     this.toggles = [el("button", { "data-unfold": "reasons" }, "It cannot"),
       el("button", { "data-unfold": "hint" }, "Hint")];
@@ -22,7 +23,7 @@ export class ExerciseBox {
     this.buttons = el("div", { class: "buttons" }, ...this.toggles, this.solution);
     this.details = el("div", { class: "details" });
     this.element = el("div", { class: "predict goal", role: "group", "aria-label": "exercise" },
-      el("h2", {}, "Can this happen?"), this.status, this.buttons, this.details);
+      this.title, this.status, this.buttons, this.details);
     this.solution.addEventListener("click", () => void session.playStep(2));
     delegateClick(this.buttons, "data-unfold", (part) => {
       this.unfolded = this.unfolded === part ? "" : part;
@@ -45,12 +46,14 @@ export class ExerciseBox {
     const isMet = rounds.moment?.state.is_goal_met ?? false;
     const reason = replay?.exercise?.chosen_reason;
     const unfolded = step === 1 && !isMet ? this.unfolded : "";
-    const key = JSON.stringify([exercise, step, isMet, reason, unfolded]);
+    const key = JSON.stringify([exercise, step, isMet, reason, unfolded, this.session.isSolved]);
     if (key === this.key) return;
     this.key = key;
     this.status.replaceChildren(
       ...exercise.goal.map((text) => el("p", {}, el("b", {}, `${sanitize(text, 200)}.`))),
       ...(unfolded === "" ? describeResult(isMet, reason) : []));
+    setText(this.title, step > 1 ? "A solution" : "Can this happen?");
+    setText(this.solution, this.session.isSolved ? "Explanation" : "Solution");
     this.buttons.hidden = step > 1;
     this.solution.hidden = outline.steps.length === 1;
     for (const toggle of this.toggles) {

@@ -4,17 +4,17 @@ import { createDialog, el, icon, muted, setAttribute } from "../core/dom.js";
 import { sanitize } from "../core/sanitize.js";
 
 /** @type {Record<string, string>} */
-const VERDICTS = { holds: "holds", violated: "is broken", "not checked": "has not applied yet",
-  unknown: "cannot be decided from this history" };
+const VERDICTS = { holds: "holds", violated: "is broken",
+  "not checked": "has not been put to the test", unknown: "cannot be decided from this history" };
 
 export class Invariants {
   /** @param {HTMLElement} button */
   constructor(button) {
     this.button = button;
     this.list = el("ul");
-    const dialog = createDialog("Invariants", el("p", {}, "After each step, vizor’s checker " +
-      "tests all that has happened in this scenario. It leaves out local reads, and the entries " +
-      "that a script has made up with the command log."),
+    const dialog = createDialog("Invariants", el("p", {}, "An invariant is a rule that must " +
+      "always hold. After each step, these are checked against all that has happened, except for " +
+      "local reads and for logs that a script has made up."),
     this.list);
     document.body.append(dialog);
     button.addEventListener("click", () => dialog.showModal());

@@ -14,8 +14,8 @@ export class Narration {
   constructor(session) {
     this.session = session;
     this.key = "";
-    /** The student's latest answer. @type {{step: Step, answer: number}|null} */
-    this.guess = null;
+    /** The student's answer to each question. @type {WeakMap<Step, number>} */
+    this.guesses = new WeakMap();
     this.source = el("p", { class: "muted" });
     this.title = el("h1");
     this.origin = el("p", { id: "origin", class: "level-warn" },
@@ -32,7 +32,7 @@ export class Narration {
       this.text, this.own, this.error, this.controls.element);
     delegateClick(this.body, "data-answer", (answer) => {
       const step = session.outline?.steps[session.step];
-      if (step) this.guess = { step, answer: Number(answer) };
+      if (step) this.guesses.set(step, Number(answer));
       this.controls.next.focus({ preventScroll: true });
       void session.playStep(session.step + 1);
     });
@@ -55,16 +55,13 @@ export class Narration {
     const { length } = commands;
     if (length === 0) return "";
     if (!isExperiment) return `You are taking the next step by hand: ${missing?.length} to go.`;
-    const last = sanitize(commands.at(-1)?.split(":")[0], 28);
     const count = `${length} action${length === 1 ? "" : "s"}`;
-    return `${outline?.exercise ? "Your attempt" : "Your experiment"} has ${count}. ` +
-      `Back undoes “${last}”.`;
+    return `Your ${outline?.exercise ? "attempt" : "experiment"} has ${count}. Back undoes one.`;
   }
 
   #drawBody() {
     const { outline, step, commands, rounds, isExperiment, missing } = this.session;
     const [previous, present, following] = [-2, -1, 0].map((i) => outline?.steps[step + i]);
-    if (this.guess?.step !== present && this.guess?.step !== following) this.guess = null;
     const isPlayed = rounds.hasEnded || commands.length > 0;
     const key = JSON.stringify([step, present, following, isPlayed, isExperiment]);
     if (key === this.key) return;
@@ -78,11 +75,10 @@ export class Narration {
         makeQuestion(present, this.#makeAnswers(present, true)));
     }
     const asks = following?.question && isPlayed && !isExperiment;
-    const offer = el("p", { class: "aside" }, "Or deliver the messages yourself.");
+    const offer = el("p", { class: "aside" }, "Or click the messages to deliver them.");
     this.body.replaceChildren(...this.#describeGuess(present), ...paragraphs(present?.text ?? ""),
       ...(asks ? [makeQuestion(following, this.#makeAnswers(following, false), missing && offer)]
         : []));
-    if (isPlayed) this.guess = null;
     if (commands.length > 0) return;
     // In a narrow window, the whole page scrolls.
     this.text.scrollTo(0, 0);
@@ -95,7 +91,7 @@ export class Narration {
    */
   #makeAnswers(step, isClosed) {
     return el("div", { class: "buttons" }, ...step.answers.map(({ text }, i) => {
-      const isChosen = isClosed && this.guess?.step === step && this.guess.answer === i;
+      const isChosen = isClosed && this.guesses.get(step) === i;
       const button = el("button", { "data-answer": i, class: isChosen ? "chosen" : null },
         sanitize(text, 200));
       button.disabled = isClosed;
@@ -105,8 +101,9 @@ export class Narration {
 
   /** @param {Step|undefined} step */
   #describeGuess(step) {
-    if (!step || this.guess?.step !== step) return [];
-    const isRight = step.answers[this.guess.answer]?.is_right ?? false;
+    const guess = step?.answers[this.guesses.get(step) ?? -1];
+    if (!guess) return [];
+    const isRight = guess.is_right;
     return [verdict(isRight, isRight ? "Your prediction was right." : "It turned out otherwise.")];
   }
 }

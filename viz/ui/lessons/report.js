@@ -3,6 +3,8 @@
 import { el, muted, setText, smallButton } from "../core/dom.js";
 import { sanitize } from "../core/sanitize.js";
 
+/** The simulated time for which Play keeps the sentences of the previous round. */
+const RECENT_US = 250_000;
 /** @type {Record<string, string>} */
 const RESULT_LEVELS = { "": "wait", refused: "bad", unknown: "warn" };
 
@@ -46,7 +48,9 @@ export class Report {
     if (state === this.shown) return;
     this.shown = state;
     // During Play, heartbeats soon follow a round, whose sentences must stay until they are read.
-    const before = isPlaying ? rounds.replay?.earlier_states.at(-1)?.sentences ?? [] : [];
+    const previous = isPlaying ? rounds.replay?.earlier_states.at(-1) : undefined;
+    const isRecent = previous && state.time_us - previous.time_us < RECENT_US;
+    const before = isRecent ? previous.sentences : [];
     this.sentences.replaceChildren(
       ...before.map((text) => el("li", { class: "muted" }, sanitize(text, 300))),
       ...state.sentences.map((text) => el("li", {}, sanitize(text, 300))));

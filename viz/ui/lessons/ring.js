@@ -304,6 +304,9 @@ export class Ring {
     const element = this.flights.appendChild(el("span", { class: isLost ? "is-lost" : null }));
     dress(element, message);
     setHeading(element, from, to);
+    const { name } = message;
+    if (!isNew) element.addEventListener("click", () => this.onChoose({ kind: "message", name }));
+    else element.style.pointerEvents = "none";
     const length = Math.hypot(to.x - from.x, to.y - from.y);
     const { left, top } =
       this.buttons.get(message.name)?.style ?? positionAt(from, to, radius, zoom);

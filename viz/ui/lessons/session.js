@@ -165,7 +165,9 @@ export class Session {
 
   /** @param {string} command */
   run(command) {
+    const { step } = this;
     return this.#change(async () => {
+      if (this.step !== step) return; // An earlier command has completed the step by hand.
       await this.#moveTo(this.step, [...this.commands, command], "play");
       await this.#continueAfterDeliveries();
     });

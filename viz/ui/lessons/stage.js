@@ -18,6 +18,8 @@ export class Stage {
     this.onChange = onChange;
     /** The choice, and the state in which it was made. @type {Choice & {in: unknown}|null} */
     this.chosen = null;
+    /** True if the choice has interrupted Play, which continues after the card's command. */
+    this.resumesPlay = false;
     this.ring = new Ring((choice) => void this.#choose(choice));
     this.cards = new Cards((command) => void this.#run(command), () => this.#close());
     this.report = new Report(session);
@@ -34,9 +36,11 @@ export class Stage {
   /** @param {Choice} choice */
   async #choose(choice) {
     const { rounds } = this.session;
+    if (!this.chosen) this.resumesPlay = this.session.isPlaying;
     if (this.session.isPlaying) await this.session.pause();
     // A student who has just acted wants to act again, but one who watches wants to look closer.
-    const isActing = rounds.isRunning && this.session.commands.length > 0;
+    const isActing =
+      rounds.isRunning && this.session.commands.length > 0 && choice.kind === "server";
     if (!rounds.isAtEnd) rounds.goTo(isActing ? rounds.last : rounds.moment?.round ?? 0);
     if (this.chosen?.kind === choice.kind && this.chosen.name === choice.name) return this.#close();
     this.chosen = { ...choice, in: rounds.moment?.state };
@@ -51,9 +55,10 @@ export class Stage {
   }
 
   /** @param {string} command */
-  #run(command) {
+  async #run(command) {
     this.#close();
-    return this.session.run(command);
+    await this.session.run(command);
+    if (this.resumesPlay && this.session.error === "") await this.session.play();
   }
 
   draw() {

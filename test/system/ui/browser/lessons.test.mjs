@@ -192,7 +192,7 @@ test("the order of the deliveries is free, but another action gets no explanatio
   for (const link of ["S3>S2", "S2>S3", "S3>S1", "S1>S4", "S1>S3"]) await type(page, `deliver ${link}`);
   assert.match(await page.innerText(".narration"), /Who leads term 3.*2 to go/s);
   await move(page, "Deliver all");
-  await waitForText(page, ".prose", /never changes its vote/);
+  await waitForText(page, ".prose", /votes only once per term/);
 
   await move(page, "Back");
   for (const command of ["duplicate S1>S4", "drop S1>S4 1", "stabilize"]) await type(page, command);
@@ -227,6 +227,7 @@ test("every exercise is solved, and its link and file are the solution", { skip 
     assert.equal(await link.isVisible("#origin"), true);
     await change(link, () => link.getByRole("slider").press("End"));
     assert.match(await link.innerText(".goal"), solved, id);
+    await page.bringToFront();
   }
 });
 
@@ -246,6 +247,35 @@ test("the two easiest exercises need only the mouse, and a link cannot cheat", {
 
   const cheat = await open(t, `${url}#lesson=one-term&do=log+S2+2`);
   await waitForText(cheat, "#error", /allows only what its controls offer/);
+});
+
+test("neither a key too many nor a double click discards a student's work", { skip }, async (t) => {
+  const { url } = await startLessons(t);
+  const page = await open(t, `${url}#lesson=two-leaders&do=cut+S1&do=timeout+S2&do=stabilize`);
+  const solved = page.url();
+  await page.keyboard.press("PageDown");
+  await move(page, "Explanation");
+  await page.goBack();
+  await waitForText(page, "#own", /3 actions/);
+  assert.equal(page.url(), solved);
+
+  const moving = await open(t, `${url}#lesson=figure-8-overwritten&step=3`, { reducedMotion: "no-preference" });
+  await button(moving, "Deliver all").dblclick();
+  await waitForText(moving, "#position", /^Step 4/);
+  await move(moving, "Back");
+  assert.equal(await moving.textContent("#position"), "Step 3 of 6");
+});
+
+test("Play continues after a card's command, and a key pauses it", { skip }, async (t) => {
+  const page = await open(t, `${(await startLessons(t)).url}#lesson=election&step=5`);
+  await page.getByLabel("speed").selectOption("4× speed");
+  await page.keyboard.press(".");
+  await waitForText(page, "#round", /Time passes/);
+  await page.click('[data-node="S1"]');
+  await button(page, "Crash").click();
+  await page.waitForSelector('[data-role="leader"]:not([data-node="S1"])');
+  await change(page, () => page.keyboard.press("."));
+  assert.match(page.url(), /do=play\+\d+&do=crash\+S1&do=play\+\d+$/);
 });
 
 test("on a phone, each question and its picture fit one screen", { skip }, async (t) => {
