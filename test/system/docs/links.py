@@ -10,6 +10,7 @@ from system.docs.pages import Finding, tracked_files
 
 README_LINES_MAX = 200
 IMAGE_BYTES_MAX = 200_000
+ANIMATION_BYTES_MAX = 1_000_000
 DOCS_PATH = re.compile(r"(?<!\]\()(?<![\w/.-])(docs/[\w/.-]+\.(?:md|png))\b")
 IMAGE_SUFFIXES = (".png", ".jpg", ".svg", ".webp", ".gif")
 TEXT_SUFFIXES = (".cpp", ".hpp", ".py", ".sh", ".js", ".mjs", ".txt", ".md", ".yaml", ".service")
@@ -94,8 +95,9 @@ def check_image_sizes(root, pages):
     for path, where in sorted(shown):
         file = os.path.join(root, path)
         size = os.path.getsize(file) if os.path.exists(file) else 0
-        if size > IMAGE_BYTES_MAX:
-            yield Finding(f"{where}: {path} has {size:,} bytes; the limit is {IMAGE_BYTES_MAX:,}, "
+        limit = ANIMATION_BYTES_MAX if path.endswith(".gif") else IMAGE_BYTES_MAX
+        if size > limit:
+            yield Finding(f"{where}: {path} has {size:,} bytes; the limit is {limit:,}, "
                           "so compress it, as scripts/dev/screenshots.sh does")
 
 
