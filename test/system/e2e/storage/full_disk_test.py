@@ -54,13 +54,16 @@ class ReadOnlyDisk(unittest.TestCase):
 
 class FullDisk(unittest.TestCase):
     def fill_for_good(self, ports, disks, value_bytes, writers=1, key_bytes=0):
-        """Fills the volumes until the members cannot make room by shrinking their logs."""
+        """Fills the volumes until a majority of the members cannot make room by shrinking their logs.
+
+        The cluster then refuses all writes, so the volume of another member may never become full.
+        """
         keys = set()
 
         def is_full():
             keys.update(fill(ports[0], value_bytes, writers, key_bytes))
             statuses = [request(port, "GET", "/v1/status").json() for port in ports]
-            return all(is_full_for_good(status, disk) for status, disk in zip(statuses, disks))
+            return sum(map(is_full_for_good, statuses, disks)) > len(ports) / 2
 
         wait_until("full volumes", is_full, 60, 0.1)
         return keys
