@@ -1,5 +1,6 @@
 #include "viz/event.hpp"
 
+#include "core/hash/digest.hpp"
 #include "core/text/json_writer.hpp"
 #include "viz/json_value.hpp"
 
@@ -10,7 +11,6 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
-#include <functional>
 #include <utility>
 
 namespace graftd::viz {
@@ -341,8 +341,7 @@ std::string get_key(const Details& details) {
   if (key.size() <= id_bytes_max) {
     return std::string(key);
   }
-  return fmt::format(
-      "{}...{:016x}", key.substr(0, id_bytes_max), std::hash<std::string_view>()(key));
+  return fmt::format("{}...{:016x}", key.substr(0, id_bytes_max), digest_of(key).value);
 }
 
 // Returns the value as "LENGTH:TEXT", where LENGTH is its size before truncation.

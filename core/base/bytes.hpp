@@ -1,5 +1,7 @@
 #pragma once
 
+#include "core/base/to_size.hpp"
+
 #include <bit>
 #include <cstdint>
 #include <cstring>
@@ -173,7 +175,7 @@ class ByteReader {
   // Reads a length-prefixed string and returns a view into the input. Fails the reader if the
   // length exceeds the remaining input.
   std::string_view text() {
-    const std::uint64_t size = varint();
+    const std::size_t size = to_size(varint());
     if (size > input_.size()) {
       fail();
       return {};
@@ -196,10 +198,11 @@ class ByteReader {
   // Fails the reader and returns 0 if the remaining input cannot hold that many items or the
   // reader's item limit is exceeded. The caller can therefore safely allocate for the returned
   // length.
-  std::uint64_t list_size(std::size_t item_bytes_min) {
-    const std::uint64_t items = varint();
+  std::size_t list_size(std::size_t item_bytes_min) {
+    const std::size_t items = to_size(varint());
     if (items > input_.size() / item_bytes_min || items > items_left_) {
-      return fail();
+      fail();
+      return 0;
     }
     items_left_ -= items;
     return items;

@@ -263,7 +263,7 @@ std::span<const ServiceState> all_service_states() { return states; }
 std::string_view name_of(ServiceState state) { return row_of(state).name; }
 
 std::optional<ServiceState> parse_service_state(std::string_view name) {
-  const auto* found = std::ranges::find(state_rows, name, &Row::name);
+  const auto found = std::ranges::find(state_rows, name, &Row::name);
   return found == state_rows.end() ? std::nullopt : std::optional(found->state);
 }
 

@@ -1,5 +1,6 @@
 #include "core/kv/inspection.hpp"
 
+#include "core/base/to_size.hpp"
 #include "core/text/ascii.hpp"
 #include "core/time/time_format.hpp"
 
@@ -71,9 +72,9 @@ bool ChangesRead::add(WatchEvent event, ResultBudget& budget) {
   // The size includes the author, and the value unless the caller discards it.
   const std::size_t value_bytes =
       event.current && !request_->keys_only ? event.current->value.size() : 0;
-  budget.bytes -=
-      std::min(budget.bytes,
-               approximate_key_bytes(event.key.size(), value_bytes) + 2 * Author::field_bytes_max);
+  budget.bytes -= std::min<std::uint64_t>(
+      budget.bytes,
+      approximate_key_bytes(event.key.size(), value_bytes) + 2 * Author::field_bytes_max);
   result_.events.push_back(std::move(event));
   return true;
 }
@@ -89,7 +90,7 @@ bool ChangesRead::advance(const StateMachine& store, WorkBudget& work, ResultBud
     const auto [begin, end] = history.changes_in(next_, range.from, range.to);
     for (; skipped_ < end - begin && !work.is_spent(); ++skipped_) {
       work.charge_lookup();
-      const std::size_t index = is_single ? end - 1 - skipped_ : begin + skipped_;
+      const std::size_t index = to_size(is_single ? end - 1 - skipped_ : begin + skipped_);
       if (!add(store.make_watch_event(index, false), budget)) {
         return true;
       }
@@ -241,7 +242,7 @@ void UsageTotals::end_segment() {
 
 void UsageTotals::keep_largest() {
   std::ranges::stable_sort(result_.largest, std::greater(), &PrefixUsage::ranked_bytes);
-  result_.largest.resize(std::min<std::size_t>(result_.largest.size(), options_.limit));
+  result_.largest.resize(std::min(result_.largest.size(), to_size(options_.limit)));
 }
 
 }  // namespace graftd::kv

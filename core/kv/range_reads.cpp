@@ -1,4 +1,5 @@
 #include "core/base/ensure.hpp"
+#include "core/base/to_size.hpp"
 #include "core/kv/mvcc/freed_value.hpp"
 #include "core/kv/read_view.hpp"
 #include "core/kv/state_machine.hpp"
@@ -139,7 +140,7 @@ std::optional<WatchBatch> StateMachine::watch_events_part(const KeyRange& range,
   if (end - begin <= watch_part_events_max) {
     return std::nullopt;
   }
-  const std::size_t first = begin + std::min<std::size_t>(resume_at, end - begin);
+  const std::size_t first = begin + std::min(to_size(resume_at), end - begin);
   const std::size_t last = std::min(end, first + watch_part_events_max);
   WatchBatch part{.events = {}, .next_revision = revision, .is_part = true, .resume_at = 0};
   if (last == end) {

@@ -1,5 +1,6 @@
 // The StateMachine methods that find damage.
 
+#include "core/base/to_size.hpp"
 #include "core/kv/damaged_values.hpp"
 #include "core/kv/state_machine.hpp"
 
@@ -83,7 +84,7 @@ bool StateMachine::scrub(std::uint64_t bytes) {
   if (!scrub_history(bytes)) {
     return false;
   }
-  const std::optional<bool> leases_result = leases_.scrub(bytes / scrubbed_item_bytes + 1);
+  const std::optional<bool> leases_result = leases_.scrub(to_size(bytes / scrubbed_item_bytes + 1));
   if (!leases_result.has_value()) {
     return false;
   }

@@ -1,4 +1,5 @@
 #include "core/base/bytes.hpp"
+#include "core/base/to_size.hpp"
 #include "core/cluster/entry.hpp"
 #include "core/kv/sessions.hpp"
 
@@ -113,7 +114,7 @@ std::string Sessions::encode_session(const Session& session) {
 // Reads the results that end a session record, as encode_session() wrote them, into `writes`.
 void Sessions::read_cached_results(ByteReader& in, std::vector<AppliedWrite>& writes) {
   while (in.ok() && !in.finished()) {
-    const std::uint64_t index = in.varint();
+    const std::size_t index = to_size(in.varint());
     CachedResult result{.revision = {in.varint()}, .granted_lease = {in.varint()}};
     const std::uint8_t flags = in.byte();
     if (index >= writes.size() || writes[index].result || !decode_flags(flags, result)) {
@@ -133,7 +134,7 @@ Sessions::Session Sessions::read_session(ByteReader& in) {
   }
   session.last_used_us = static_cast<std::int64_t>(in.fixed64());
   const std::uint64_t highest_sequence = in.varint();
-  const std::uint64_t count = in.list_size(10);
+  const std::size_t count = in.list_size(10);
   if (count > sequence_window) {
     in.fail();
     return session;

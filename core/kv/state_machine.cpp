@@ -1,6 +1,7 @@
 #include "core/kv/state_machine.hpp"
 
 #include "core/base/ensure.hpp"
+#include "core/base/to_size.hpp"
 #include "core/kv/command.hpp"
 #include "core/kv/deferred_reads.hpp"
 #include "core/kv/mvcc/freed_value.hpp"
@@ -117,11 +118,11 @@ TxnError StateMachine::set_auth(const AuthRecord& record) {
 
 bool StateMachine::relocate(std::uint64_t part) {
   if (part < keys_.leaf_count()) {
-    keys_.relocate(part);
+    keys_.relocate(to_size(part));
     return true;
   }
   constexpr std::size_t changes_per_part = 128;
-  const std::size_t first = (part - keys_.leaf_count()) * changes_per_part;
+  const std::size_t first = to_size((part - keys_.leaf_count()) * changes_per_part);
   history_.relocate(first, changes_per_part);
   return first < history_.size();
 }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "core/base/to_size.hpp"
 #include "core/cluster/entry.hpp"
 
 #include <cstdint>
@@ -72,7 +73,7 @@ class Log {
   std::uint64_t bytes() const { return bytes_; }
 
  private:
-  std::size_t offset_of(Index index) const { return index.value - base_.index.value - 1; }
+  std::size_t offset_of(Index index) const { return to_size(index.value - base_.index.value - 1); }
 
   Position base_;
   std::deque<Entry> entries_;

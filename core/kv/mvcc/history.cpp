@@ -1,6 +1,7 @@
 #include "core/kv/mvcc/history.hpp"
 
 #include "core/base/ensure.hpp"
+#include "core/base/to_size.hpp"
 #include "core/kv/mvcc/freed_value.hpp"
 
 #include <algorithm>
@@ -107,7 +108,8 @@ std::uint64_t History::digest_before(Revision revision) const {
   if (changes_.empty() || revision > changes_.back().revision) {
     return digest_;
   }
-  return digests_before_[revision.value - std::min(revision, changes_.front().revision).value];
+  return digests_before_[to_size(revision.value -
+                                 std::min(revision, changes_.front().revision).value)];
 }
 
 Digest History::digest() const {
@@ -135,7 +137,7 @@ std::size_t History::index_of(Revision revision, std::string_view key) const {
   if (revision < changes_.front().revision) {
     return 0;
   }
-  const std::uint64_t offset = revision.value - changes_.front().revision.value;
+  const std::size_t offset = to_size(revision.value - changes_.front().revision.value);
   const std::size_t low = offset == 0 ? 0 : revision_starts_[offset] - freed_changes_;
   const std::size_t high = offset + 1 == revision_starts_.size()
                                ? changes_.size()

@@ -1,5 +1,7 @@
 #include "core/kv/mvcc/stamp.hpp"
 
+#include "core/base/to_size.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -73,7 +75,7 @@ void Stamps::discard_before(Revision revision) {
 const Stamp& Stamps::of(Revision revision) const {
   static const Stamp unknown;
   const bool is_recorded = revision >= oldest_ && revision.value - oldest_.value < stamps_.size();
-  return is_recorded ? stamps_[revision.value - oldest_.value] : unknown;
+  return is_recorded ? stamps_[to_size(revision.value - oldest_.value)] : unknown;
 }
 
 // Searches each run of ascending times, the newest first.

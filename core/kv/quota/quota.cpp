@@ -1,5 +1,7 @@
 #include "core/kv/quota/quota.hpp"
 
+#include "core/base/to_size.hpp"
+
 #include <algorithm>
 #include <functional>
 #include <utility>
@@ -43,7 +45,7 @@ Cost Quota::total_before(Revision revision) const {
   if (revision > newest_ || totals_before_.empty()) {
     return total_;
   }
-  return totals_before_[std::max(revision, oldest()).value - oldest().value];
+  return totals_before_[to_size(std::max(revision, oldest()).value - oldest().value)];
 }
 
 void Quota::on_compacted(Revision compacted) {

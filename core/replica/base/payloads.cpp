@@ -1,6 +1,7 @@
 #include "core/replica/base/payloads.hpp"
 
 #include "core/base/bytes.hpp"
+#include "core/base/to_size.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -58,7 +59,7 @@ ChunkPayload read_chunk(ByteReader& in) {
 }
 
 std::size_t read_value_count(ByteReader& in) {
-  const std::uint64_t count = in.varint();
+  const std::size_t count = to_size(in.varint());
   if (count > WantedValues::count_max) {
     in.fail();
     return 0;
@@ -101,7 +102,7 @@ std::string encode_request(const kv::Request& request,
                            const std::optional<kv::AuthGuard>& guard,
                            const SharedAuthor& author) {
   std::string data;
-  data.reserve(kv::approximate_bytes(request));
+  data.reserve(to_size(kv::approximate_bytes(request)));
   ByteWriter out(data);
   kv::write_request(out, request);
   out.boolean(guard.has_value());

@@ -1,5 +1,6 @@
 #include "core/replica/snapshots/snapshot_sender.hpp"
 
+#include "core/base/to_size.hpp"
 #include "core/kv/snapshot.hpp"
 #include "core/replica/snapshots/snapshot_manager.hpp"
 
@@ -284,8 +285,9 @@ void SnapshotSender::on_snapshot_reply(StepContext& ctx,
     while (transfer.acknowledged < reply.next_chunk && !transfer.unacknowledged.empty() &&
            !transfer.unacknowledged.front().request.done) {
       const bool is_late = ctx.now.mono - transfer.unacknowledged.front().sent_at > chunk_delay_max;
-      transfer.window = std::clamp<std::size_t>(
-          is_late ? transfer.window - 1 : transfer.window + 1, 1, options_.snapshot_window_chunks);
+      transfer.window = std::clamp<std::size_t>(is_late ? transfer.window - 1 : transfer.window + 1,
+                                                1,
+                                                to_size(options_.snapshot_window_chunks));
       transfer.unacknowledged.pop_front();
       ++transfer.acknowledged;
       transfer.on_progress(ctx.now.mono);

@@ -1,5 +1,6 @@
 #include "core/replica/writes/write_throttle.hpp"
 
+#include "core/base/to_size.hpp"
 #include "core/kv/response_size.hpp"
 
 #include <algorithm>
@@ -134,7 +135,7 @@ bool WriteThrottle::try_admit(Instant now, std::uint64_t bytes) {
 }
 
 std::size_t ApplyShares::weight_of(const kv::Request& request, const kv::StateMachine& store) {
-  std::size_t weight = kv::approximate_bytes(request) / request_bytes_per_weight;
+  std::size_t weight = to_size(kv::approximate_bytes(request) / request_bytes_per_weight);
   if (const auto* put = std::get_if<kv::PutRequest>(&request)) {
     weight += put->pairs.size() / keys_per_weight;
   }

@@ -1,5 +1,7 @@
 #include "viz/raft/check/entries.hpp"
 
+#include "core/base/to_size.hpp"
+
 #include <algorithm>
 
 namespace graftd::viz::check {
@@ -76,7 +78,7 @@ std::optional<EntryTree::AgreedHash> EntryTree::record_commit(const EntryId& ent
   }
   std::uint64_t log_hash = entry.log_hash;
   for (std::uint64_t index = entry.index; index > base_; --index) {
-    Slot& current = slots_[index - base_ - 1];
+    Slot& current = slots_[to_size(index - base_ - 1)];
     if (current.committed) {
       return current.committed->hash == log_hash ? std::nullopt : current.committed;
     }
@@ -118,11 +120,12 @@ void EntryTree::compact(std::uint64_t index) {
 }
 
 EntryTree::Slot* EntryTree::slot_at(std::uint64_t index) {
-  return extend_to(index) ? &slots_[index - base_ - 1] : nullptr;
+  return extend_to(index) ? &slots_[to_size(index - base_ - 1)] : nullptr;
 }
 
 const EntryTree::Slot* EntryTree::find(std::uint64_t index) const {
-  return index <= base_ || index - base_ > slots_.size() ? nullptr : &slots_[index - base_ - 1];
+  return index <= base_ || index - base_ > slots_.size() ? nullptr
+                                                         : &slots_[to_size(index - base_ - 1)];
 }
 
 const EntryTree::Fork* EntryTree::find(const Slot& slot, std::uint64_t log_hash) {

@@ -65,13 +65,13 @@ struct SearchState {
 
 struct SearchStateHash {
   std::size_t operator()(const SearchState& entry) const {
-    std::size_t hash = std::hash<std::optional<std::string>>()(entry.state.value) +
-                       (entry.state.unknown ? 1U : 0U);
+    std::uint64_t hash = std::hash<std::optional<std::string>>()(entry.state.value) +
+                         (entry.state.unknown ? 1U : 0U);
     for (const std::uint64_t word : entry.linearized) {
       hash = (hash ^ word) * 0x9e3779b97f4a7c15U;
       hash ^= hash >> 32;
     }
-    return hash;
+    return static_cast<std::size_t>(hash);
   }
 };
 

@@ -1,5 +1,6 @@
 #include "viz/raft/sim/disk.hpp"
 
+#include "core/base/to_size.hpp"
 #include "core/kv/snapshot.hpp"
 #include "viz/raft/sim/violation.hpp"
 
@@ -162,7 +163,7 @@ std::optional<Position> Disk::position_at(Index index) const {
   if (index < base_.index || index > last_index()) {
     return std::nullopt;
   }
-  return position_of(entries_[index.value - base_.index.value - 1]);
+  return position_of(entries_[to_size(index.value - base_.index.value - 1)]);
 }
 
 Position Disk::last_position() const {
@@ -177,7 +178,7 @@ bool Disk::in_log(const Position& position) const {
     return position == base_;
   }
   return position.index <= last_index() &&
-         position_of(entries_[position.index.value - base_.index.value - 1]) == position;
+         position_of(entries_[to_size(position.index.value - base_.index.value - 1)]) == position;
 }
 
 replica::RecoveredState Disk::recover() {
