@@ -63,7 +63,7 @@ std::optional<std::string> load_lesson(const std::string& path) {
     return std::nullopt;
   }
   std::string script = read_lesson_file(path);
-  const viz::server::ReplayOutcome outcome = replay_in_child(script);
+  const viz::server::ReplayOutcome outcome = replay_in_child(script, {});
   if (const auto* error = std::get_if<viz::server::ReplayError>(&outcome)) {
     throw std::runtime_error(fmt::format("{}:{}: {}", path, error->line, error->message));
   }

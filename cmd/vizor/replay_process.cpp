@@ -18,7 +18,8 @@
 #include <unistd.h>
 
 // The child writes a line with "@" and the line number before each command, so that the parent
-// knows where it died. Its last line is the result or the error.
+// knows where it died. Its last line is the result or the error. The course's file has the same
+// limits and messages (viz/ui/lessons/file).
 
 namespace graftd::vizor {
 namespace {
@@ -82,7 +83,7 @@ std::string describe_failure(int exit_code, const std::string& last_output) {
 
 }  // namespace
 
-viz::server::ReplayOutcome replay_in_child(const std::string& script) {
+viz::server::ReplayOutcome replay_in_child(const std::string& script, const std::stop_token& stop) {
   const int output_fd = cli::make_memfd("");
   if (output_fd < 0) {
     return ReplayError{0, "vizor has run out of file descriptors or memory; try again"};
@@ -93,7 +94,8 @@ viz::server::ReplayOutcome replay_in_child(const std::string& script) {
        .inherits = [](std::string_view name) { return !name.starts_with("GRAFTD_"); },
        .output_fd = output_fd,
        .parent_death_signal = SIGKILL},
-      script);
+      script,
+      stop);
   std::ifstream output(fmt::format("/proc/self/fd/{}", output_fd));
   ::close(output_fd);
   std::size_t line_number = 0;

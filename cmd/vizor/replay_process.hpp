@@ -2,6 +2,7 @@
 
 #include "viz/server/lessons.hpp"
 
+#include <stop_token>
 #include <string>
 
 // Replays a scenario from outside in a child process, `graftd __replay`. A script can set up a
@@ -10,8 +11,9 @@
 
 namespace graftd::vizor {
 
-// Starts the child and waits for it. This is a viz::server::ScenarioRunner. Thread-safe.
-viz::server::ReplayOutcome replay_in_child(const std::string& script);
+// Starts the child and waits for it. `stop` kills it. This is a viz::server::ScenarioRunner.
+// Thread-safe.
+viz::server::ReplayOutcome replay_in_child(const std::string& script, const std::stop_token& stop);
 
 // The child's main function. Reads the script from standard input, and returns the exit code.
 int run_replay_child();

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <functional>
 #include <optional>
+#include <stop_token>
 #include <string>
 #include <variant>
 
@@ -25,8 +26,10 @@ struct ReplayError {
 // The JSON text of lessons::replay(), or the error.
 using ReplayOutcome = std::variant<std::string, ReplayError>;
 
-// Replays an untrusted script within a few seconds. It blocks, and must be thread-safe.
-using ScenarioRunner = std::function<ReplayOutcome(const std::string& script)>;
+// Replays an untrusted script within a few seconds. It blocks, and must be thread-safe. Once
+// `stop` is requested, it returns soon, and its outcome is meaningless.
+using ScenarioRunner =
+    std::function<ReplayOutcome(const std::string& script, const std::stop_token& stop)>;
 
 // Returns the response to POST /api/lessons/replay: the result, or status 422 with {"line",
 // "message"}.

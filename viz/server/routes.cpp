@@ -18,6 +18,7 @@
 #include <array>
 #include <charconv>
 #include <functional>
+#include <stop_token>
 #include <type_traits>
 #include <utility>
 
@@ -28,6 +29,12 @@ namespace {
 namespace json = boost::json;
 
 using Impl = Server::Impl;
+
+struct StopOnDestruction {
+  ~StopOnDestruction() { source.request_stop(); }
+
+  std::stop_source source;
+};
 
 http::Response method_not_allowed(std::string_view allowed) {
   http::Response response = http::json_error(
@@ -328,12 +335,17 @@ void Server::Impl::handle_replay(http::Request request, const http::Responder& r
   if (!options.replay_scenario) {
     return respond(http::json_error(404, "not_found", "run graftd vizor lessons for the lessons"));
   }
-  respond_from(
-      replay_pool,
-      [this, script = std::move(request.body)] {
-        return replay_response(options.replay_scenario(script));
-      },
-      respond);
+  // The HTTP server destroys a deferred response when its client disconnects.
+  http::Response response;
+  response.deferred =
+      [this, script = std::move(request.body), owner = std::make_shared<StopOnDestruction>()](
+          const http::Responder& respond_later) {
+        const auto replay = [this, script, stop = owner->source.get_token()] {
+          return replay_response(options.replay_scenario(script, stop));
+        };
+        respond_from(replay_pool, replay, respond_later);
+      };
+  respond(std::move(response));
 }
 
 http::Response Server::Impl::handle_events(const http::Request& request) const {

@@ -148,7 +148,7 @@ int to_exit_code(int status) {
   return WIFEXITED(status) ? WEXITSTATUS(status) : signal_exit_base + WTERMSIG(status);
 }
 
-int run_program(SpawnOptions options, const std::string& input) {
+int run_program(SpawnOptions options, const std::string& input, const std::stop_token& stop) {
   options.stdin_fd = make_memfd(input);
   if (options.stdin_fd < 0) {
     std::cerr << "graftd: cannot buffer the value for the program: " << errno_message(errno)
@@ -159,6 +159,14 @@ int run_program(SpawnOptions options, const std::string& input) {
   ::close(options.stdin_fd);
   if (child < 0) {
     return exit_not_found;
+  }
+  {
+    // The child is reaped only after the callback is gone, so no other process can have its PID.
+    const std::stop_callback kill_child(stop, [child] { ::kill(child, SIGKILL); });
+    siginfo_t info{};
+    while (::waitid(P_PID, static_cast<id_t>(child), &info, WEXITED | WNOWAIT) < 0 &&
+           errno == EINTR) {
+    }
   }
   int status = 0;
   while (::waitpid(child, &status, 0) < 0 && errno == EINTR) {

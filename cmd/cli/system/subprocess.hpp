@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <stop_token>
 #include <string>
 #include <string_view>
 #include <sys/types.h>
@@ -59,7 +60,8 @@ pid_t spawn_program(const SpawnOptions& options);
 int to_exit_code(int status);
 
 // Runs a program with `input` as its standard input and waits for it to exit. Returns its exit code
-// (128 plus the signal number if it was killed), or 127 if it could not be started.
-int run_program(SpawnOptions options, const std::string& input);
+// (128 plus the signal number if it was killed), or 127 if it could not be started. A request of
+// `stop` kills the program.
+int run_program(SpawnOptions options, const std::string& input, const std::stop_token& stop = {});
 
 }  // namespace graftd::cli

@@ -1,7 +1,9 @@
 """Tests `graftd vizor lessons`, and the limits on the scripts that it replays."""
 
 import concurrent.futures
+import contextlib
 import pathlib
+import socket
 import tempfile
 import unittest
 
@@ -99,6 +101,18 @@ class Lessons(unittest.TestCase):
             wait_until("the errors", are_done)
             self.assertEqual(max(counts), 2)
             self.assertEqual([each.result().status for each in replays], [422] * 4)
+
+    def test_an_abandoned_replay_ends_with_its_request(self):
+        post = f"POST /api/lessons/replay HTTP/1.1\r\nHost: localhost\r\nContent-Length: {len(ENDLESS)}\r\n\r\n{ENDLESS}"
+        with Vizor(self.directory, "lessons") as vizor:
+            with contextlib.ExitStack() as stack:
+                for _ in range(12):
+                    stack.enter_context(socket.create_connection(("127.0.0.1", vizor.port))).sendall(post.encode())
+                wait_until("two replays", lambda: len(children(vizor)) == 2)
+            # The two that run and the ten that wait would delay this one by 30 s.
+            response = request(vizor.port, "POST", "/api/lessons/replay", ELECTED, timeout=4)
+            self.assertEqual(response.status, 200)
+            wait_until("the end of all replays", lambda: not children(vizor), deadline_s=2)
 
     def test_bad_arguments_are_explained(self):
         path = pathlib.Path(self.directory, "own.scenario")
