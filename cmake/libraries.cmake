@@ -75,3 +75,11 @@ target_compile_definitions(graftd_logging INTERFACE SPDLOG_FMT_EXTERNAL)
 target_include_directories(graftd_logging SYSTEM
                            INTERFACE $<TARGET_PROPERTY:spdlog::spdlog,INTERFACE_INCLUDE_DIRECTORIES>)
 target_link_libraries(graftd_logging INTERFACE graftd_fmt Threads::Threads)
+
+# Beast's implementation takes 15 to 60 s per translation unit. Asio and Beast are therefore compiled
+# once, in net/asio.cpp, and all other code sees only their declarations.
+add_library(graftd_asio INTERFACE)
+target_compile_definitions(graftd_asio INTERFACE BOOST_ASIO_SEPARATE_COMPILATION
+                                                 BOOST_BEAST_SEPARATE_COMPILATION
+                                                 BOOST_ASIO_NO_DEPRECATED)
+target_link_libraries(graftd_asio INTERFACE Threads::Threads Boost::headers)

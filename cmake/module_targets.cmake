@@ -19,18 +19,6 @@ set(external_graftd_cmd_etcd ${YAML_CPP_LIBRARY})
 set(external_graftd_cmd_help graftd_openssl graftd_sqlite3 ZLIB::ZLIB protobuf::libprotobuf
                              graftd_nghttp2 ${SHARED_crypt} ${YAML_CPP_LIBRARY} ${CMAKE_DL_LIBS})
 
-file(STRINGS ${PROJECT_SOURCE_DIR}/cmake/module_deps.txt graftd_module_lines REGEX "^[a-z]")
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/cmake/module_deps.txt)
-
-# graftd_find_owner(VARIABLE PREFIX PATH)
-# Stores the value of PREFIX_FOLDER for the longest FOLDER that contains PATH or is equal to it.
-function(graftd_find_owner variable prefix path)
-  while(NOT DEFINED ${prefix}_${path})
-    cmake_path(GET path PARENT_PATH path)
-  endwhile()
-  set(${variable} ${${prefix}_${path}} PARENT_SCOPE)
-endfunction()
-
 # graftd_module(NAME FOLDER [DEPENDENCY...])
 macro(graftd_module name folder)
   string(REGEX REPLACE "/.*" "" top ${folder})
@@ -62,7 +50,7 @@ endforeach()
 
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR} core/*.cpp store/*.cpp net/*.cpp
      viz/*.cpp cmd/*.cpp)
-list(REMOVE_ITEM sources cmd/main.cpp cmd/faketime_support.cpp)
+list(REMOVE_ITEM sources cmd/main.cpp cmd/faketime_support.cpp viz/raft/lessons/web_main.cpp)
 foreach(source IN LISTS sources)
   graftd_find_owner(unit unit_of ${source})
   graftd_find_owner(module module_of ${source})

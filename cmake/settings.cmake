@@ -61,7 +61,7 @@ if(sanitizers)
                                                      -Wno-stringop-overread -Wno-maybe-uninitialized)
   endif()
   target_link_options(graftd_settings INTERFACE ${sanitizers})
-else()
+elseif(NOT EMSCRIPTEN)
   # The hardening options that Linux distributions use. _FORTIFY_SOURCE requires optimization, and is
   # undefined first because some compilers predefine it.
   set(optimized $<CONFIG:RelWithDebInfo>)
@@ -78,11 +78,3 @@ else()
   # Separate sections let the linker remove unused functions and data.
   target_compile_options(graftd_settings INTERFACE -ffunction-sections -fdata-sections)
 endif()
-
-# Beast's implementation takes 15 to 60 s per translation unit. Asio and Beast are therefore compiled
-# once, in net/asio.cpp, and all other code sees only their declarations.
-add_library(graftd_asio INTERFACE)
-target_compile_definitions(graftd_asio INTERFACE BOOST_ASIO_SEPARATE_COMPILATION
-                                                 BOOST_BEAST_SEPARATE_COMPILATION
-                                                 BOOST_ASIO_NO_DEPRECATED)
-target_link_libraries(graftd_asio INTERFACE Threads::Threads Boost::headers)

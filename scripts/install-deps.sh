@@ -7,6 +7,7 @@
 #   test       the short tier of tests
 #   lint       scripts/dev/lint.sh
 #   e2e        end-to-end tests, the web UI's tests and the executed documentation
+#   browsers   tests of the course's file in WebKit
 #   clang      sanitizers, fuzzers and clang-tidy
 #   coverage   scripts/dev/coverage.sh
 #   static     shellcheck and flake8
@@ -45,6 +46,7 @@ for group in "$@"; do
       optional+=(zsh:zsh fish:fish mandoc:mandoc sslscan:sslscan tcpdump:tcpdump etcd-server:etcd
         etcd-client:etcdctl faketime:faketime strace:strace)
       ;;
+    browsers) optional+=(webkit2gtk-driver:WebKitWebDriver xvfb:xvfb-run xauth:xauth) ;;
     clang) required+=(clang:clang++ clang-tidy-14:clang-tidy-14) optional+=(libclang-rt-dev) ;;
     coverage) required+=(gcovr:gcovr) ;;
     static) required+=(shellcheck:shellcheck flake8:flake8) ;;

@@ -264,6 +264,8 @@ SUITES = [
     Suite("prometheus", "compatibility", "promtool accepts the metrics, the alerts and the dashboard",
           pytest_suite("prometheus", "test/system/e2e/monitoring/metrics_test.py", WORKERS,
                        environment={"GRAFTD_PROMTOOL": "promtool"}), ("e2e", "programs")),
+    Suite("course-file", "packaging", "graftd-lessons.html equals vizor's lessons, in Chromium, Firefox and WebKit",
+          command("course-file", "test/system/ui/file/run.sh"), ("e2e", "browsers")),
     Suite("site", "packaging", "the documentation site builds, and its search finds the right pages",
           command("site", "sh", "-c", "scripts/dev/site.sh && node test/system/docs/search.test.mjs", exclusive=False),
           ("site",), targets=()),

@@ -1,4 +1,14 @@
-// Runs scripts for the lessons: vizor replays each in a child process. No other module knows that.
+// What the lessons' page needs of its engine. There are two, which run the same C++: vizor's child
+// process (../lessons.js), and WebAssembly in the course's file (file/main.js).
+
+/**
+ * Both functions throw an error for the user if they fail.
+ * @typedef {object} Engine
+ * @property {() => Promise<{course: {id: string, text: string}[], file: string|null}>} loadCourse
+ *   Returns the course, and the script of `graftd vizor lessons FILE` or null.
+ * @property {(script: string) => Promise<import("./types.js").Replay>} runScript
+ *   Replays a script. The caller runs one at a time.
+ */
 
 /** The error of a script. */
 export class ScriptError extends Error {
@@ -10,34 +20,4 @@ export class ScriptError extends Error {
     super(message);
     this.line = line;
   }
-}
-
-/**
- * @param {string} url
- * @param {RequestInit} [options]
- */
-async function request(url, options) {
-  const response = await fetch(url, options).catch(() => null);
-  if (!response) throw new Error("vizor did not respond. Check that it is still running.");
-  const body = await response.json().catch(() => ({}));
-  if (response.ok) return body;
-  const message = body.message ?? body.error?.message ?? `vizor responded with ${response.status}`;
-  throw new ScriptError(message, body.line ?? 0);
-}
-
-/**
- * Returns the course, and the script of `graftd vizor lessons FILE` or null.
- * @returns {Promise<{course: {id: string, text: string}[], file: string|null}>}
- */
-export function loadCourse() {
-  return request("api/lessons");
-}
-
-/**
- * Replays a script. Throws an error for the user if that fails.
- * @param {string} script
- * @returns {Promise<import("./types.js").Replay>}
- */
-export function runScript(script) {
-  return request("api/lessons/replay", { method: "POST", body: script });
 }

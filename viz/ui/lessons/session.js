@@ -2,7 +2,7 @@
 // Together they are a script, which is replayed after each change. Uses no DOM.
 
 import { missingDeliveries } from "./by_hand.js";
-import { loadCourse, runScript, ScriptError } from "./engine.js";
+import { ScriptError } from "./engine.js";
 
 /** The ID of the file that `graftd vizor lessons FILE` has opened. */
 const FILE_ID = "file";
@@ -13,7 +13,7 @@ const FRAME_MS = 100;
 const FRAME_SIMULATED_MS = { busy: 5, idle: 25 };
 
 /** @typedef {import("./types.js").Replay} Replay */
-/** @typedef {{id: string, text: string}} Lesson The ID is empty if vizor does not have it. */
+/** @typedef {{id: string, text: string}} Lesson The ID is empty if the engine lacks it. */
 
 /** @param {Lesson} lesson */
 export function titleOf({ text }) {
@@ -22,12 +22,13 @@ export function titleOf({ text }) {
 
 /**
  * Replays a script. Throws an error for the user, which quotes the line that is at fault.
+ * @param {import("./engine.js").Engine} engine
  * @param {string} script
  * @param {boolean} isFile True if the user can look up the script's lines by their numbers.
  */
-async function replayScript(script, isFile) {
+async function replayScript(engine, script, isFile) {
   try {
-    return await runScript(script);
+    return await engine.runScript(script);
   } catch (error) {
     if (!(error instanceof ScriptError)) throw error;
     const line = script.split("\n")[error.line - 1]?.trim();
@@ -42,7 +43,7 @@ function sleep(ms) {
 }
 
 export class Session {
-  /** The lessons that vizor has. @type {Lesson[]} */
+  /** The lessons that the engine has. @type {Lesson[]} */
   lessons = [];
   /** @type {Lesson|null} */
   lesson = null;
@@ -61,10 +62,12 @@ export class Session {
   #queue = Promise.resolve();
 
   /**
+   * @param {import("./engine.js").Engine} engine
    * @param {import("./rounds.js").Rounds} rounds It shows each replay.
    * @param {() => void} onChange
    */
-  constructor(rounds, onChange) {
+  constructor(engine, rounds, onChange) {
+    this.engine = engine;
     this.rounds = rounds;
     this.onChange = onChange;
   }
@@ -108,7 +111,7 @@ export class Session {
 
   /**
    * Returns the URL fragment that load() restores the position from.
-   * @param {boolean} isPortable True if it must also work on a vizor without the lecturer's file.
+   * @param {boolean} isPortable True if it must also work without the lecturer's file.
    */
   fragment(isPortable) {
     const { id = "", text = "" } = this.lesson ?? {};
@@ -120,12 +123,12 @@ export class Session {
   }
 
   /**
-   * Fetches the lessons, and goes to the position in a URL fragment or else to the first lesson.
+   * Loads the lessons, and goes to the position in a URL fragment or else to the first lesson.
    * @param {string} fragment
    */
   load(fragment) {
     return this.#change(async () => {
-      const { course, file } = await loadCourse();
+      const { course, file } = await this.engine.loadCourse();
       this.lessons = file === null ? course : [{ id: FILE_ID, text: file }, ...course];
       const fields = new URLSearchParams(fragment.slice(1));
       const [id, text] = [fields.get("lesson"), fields.get("script")];
@@ -228,7 +231,7 @@ export class Session {
    */
   async #open(lesson, step, commands) {
     try {
-      const outline = await replayScript(lesson.text, true);
+      const outline = await replayScript(this.engine, lesson.text, true);
       Object.assign(this, { lesson, outline });
     } catch (error) {
       Object.assign(this, { lesson, outline: null, step, commands });
@@ -256,7 +259,7 @@ export class Session {
    */
   async #moveTo(wanted, commands, method = "show") {
     const step = Math.min(Math.max(wanted, 1), this.outline?.steps.length ?? 0);
-    const replay = await replayScript(this.script(step, commands), false);
+    const replay = await replayScript(this.engine, this.script(step, commands), false);
     Object.assign(this, { step, commands });
     this.rounds[method](replay);
   }

@@ -5,13 +5,14 @@ import { el } from "../core/dom.js";
 const FEEDBACK_MS = 1500;
 
 /**
- * Copies the text and briefly shows the outcome on `button`, if there is one.
+ * Copies the text and briefly shows the outcome on `button`, if there is one. Returns true if it
+ * was copied.
  * @param {string} text
  * @param {HTMLElement|null} button
  */
 export async function copyText(text, button) {
   const copied = await writeClipboard(text);
-  if (!button || button.dataset["said"]) return;
+  if (!button || button.dataset["said"]) return copied;
   const before = button.textContent ?? "";
   button.dataset["said"] = "yes";
   button.textContent = copied ? "Copied" : "Copy failed";
@@ -19,6 +20,7 @@ export async function copyText(text, button) {
     button.textContent = before;
     delete button.dataset["said"];
   }, FEEDBACK_MS);
+  return copied;
 }
 
 /** @param {string} text */

@@ -1,4 +1,4 @@
-// Tests the lessons against a real `graftd vizor lessons`.
+// Tests the lessons against a real `graftd vizor lessons`, or in the course's file (lessons.mjs).
 
 import assert from "node:assert/strict";
 import { readFile, writeFile } from "node:fs/promises";
@@ -6,81 +6,15 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { axeViolations } from "./axe.mjs";
 import { ARTIFACTS } from "./browser.mjs";
-import { newTab } from "./fixtures.mjs";
 import { until, waitForText } from "./helpers.mjs";
 import { layoutProblems } from "./layout.mjs";
+import { button, change, courseOf, goTo, move, open, startLessons, stateOf, type } from "./lessons.mjs";
 import { percentiles } from "./measure.mjs";
-import { SKIP_IF_NOT_BUILT, temporaryDirectory, Vizor } from "./vizor.mjs";
+import { SKIP_IF_NOT_BUILT, temporaryDirectory } from "./vizor.mjs";
 
 const skip = SKIP_IF_NOT_BUILT;
-const PROJECTOR = { width: 1280, height: 720 };
 const PHONE = { width: 390, height: 844 };
 const WIDTHS = [[320, 1400], [390, 1400], [768, 1100], [1280, 720], [1920, 1080]];
-
-async function startLessons(t, ...args) {
-  const vizor = await Vizor.start(["lessons", ...args]);
-  t.after(() => vizor.stop());
-  return vizor;
-}
-
-// Opens a tab that must have had no problems when the test `t` ends.
-async function open(t, url, { viewport = PROJECTOR, reducedMotion = "reduce" } = {}) {
-  const { page, problems } = await newTab(url, { viewport });
-  await page.emulateMedia({ reducedMotion });
-  t.after(async () => {
-    const found = await problems();
-    await page.close();
-    assert.deepEqual(found, []);
-  });
-  await page.waitForSelector(".ring-node, #error:not(:empty)");
-  return page;
-}
-
-const button = (page, name) => page.getByRole("button", { name, exact: true }).first();
-
-// Calls `act`, and waits until the position has changed.
-async function change(page, act) {
-  const hash = () => page.evaluate(() => location.hash);
-  const before = await hash();
-  await act();
-  await until("a new position", async () => (await hash()) !== before);
-}
-
-// Goes to the last round of the step.
-function skipRounds(page) {
-  return page.evaluate(() => document.querySelector('[aria-label="last round"]').click());
-}
-
-// Clicks the buttons with these names in turn, and waits for the end of the new step.
-async function move(page, ...names) {
-  await change(page, async () => {
-    for (const name of names) {
-      await (/^S\d$/.test(name) ? page.locator(`[data-node="${name}"]`) : button(page, name)).click();
-    }
-  });
-  await skipRounds(page);
-}
-
-async function type(page, command) {
-  await page.getByLabel("command").fill(command);
-  await change(page, () => page.keyboard.press("Enter"));
-  await skipRounds(page);
-}
-
-async function goTo(page, id, step) {
-  await page.evaluate((hash) => { location.hash = hash; }, `#lesson=${id}&step=${step}&`);
-  await until(`open ${id}`, () => page.evaluate(() => !location.hash.endsWith("&")));
-}
-
-// Returns the lessons of the course, each with the steps of its replay.
-async function courseOf(vizor) {
-  const lessons = [];
-  for (const lesson of (await vizor.getJson("api/lessons")).course) {
-    const response = await fetch(`${vizor.url}api/lessons/replay`, { method: "POST", body: lesson.text });
-    lessons.push({ ...lesson, ...(await response.json()) });
-  }
-  return lessons;
-}
 
 // Runs in the browser. Returns the boxes that must scroll, and the texts below 13 px.
 function legibilityProblems() {
@@ -99,18 +33,10 @@ async function assertLegible(page, place) {
 
 const plain = (text) => text.replaceAll(/[*`]/g, "").split("\n")[0].slice(0, 40);
 
-// Returns everything that a student sees of the cluster.
-function stateOf(page) {
-  return page.evaluate(() => [
-    ...[".ring", ".log", "#clock", "#requests"].map((name) => document.querySelector(name).textContent),
-    ...[...document.querySelectorAll(".message, canvas")].map((each) => each.ariaLabel).sort(),
-    ...[...document.querySelectorAll(".log td")].map((cell) => cell.className)]);
-}
-
 test("every round of every lesson fits a projector, and a prediction is judged at the end", { skip }, async (t) => {
-  const vizor = await startLessons(t);
-  const course = await courseOf(vizor);
-  const page = await open(t, vizor.url);
+  const lessons = await startLessons(t);
+  const course = await courseOf(lessons.vizor);
+  const page = await open(t, lessons.url);
   await page.getByLabel("speed").selectOption("By hand");
   for (const { id, steps, exercise } of course) {
     await until(`open ${id}`, () => page.url().endsWith(`#lesson=${id}`));
@@ -165,10 +91,10 @@ test("Next plays its rounds by itself, in which messages travel unless motion is
 });
 
 test("every step that only delivers messages can be taken by hand", { skip }, async (t) => {
-  const vizor = await startLessons(t);
-  const page = await open(t, vizor.url);
+  const lessons = await startLessons(t);
+  const page = await open(t, lessons.url);
   let count = 0;
-  for (const { id, steps, exercise } of await courseOf(vizor)) {
+  for (const { id, steps, exercise } of await courseOf(lessons.vizor)) {
     for (const [i, { deliveries = [], question, text }] of exercise ? [] : steps.entries()) {
       if (deliveries.length === 0) continue;
       await goTo(page, id, i);
@@ -201,9 +127,9 @@ test("the order of the deliveries is free, but another action gets no explanatio
 });
 
 test("every exercise is solved, and its link and file are the solution", { skip }, async (t) => {
-  const vizor = await startLessons(t);
-  const page = await open(t, vizor.url);
-  for (const { id, text, steps, exercise } of (await courseOf(vizor)).filter((each) => each.exercise)) {
+  const lessons = await startLessons(t);
+  const page = await open(t, lessons.url);
+  for (const { id, text, steps, exercise } of (await courseOf(lessons.vizor)).filter((each) => each.exercise)) {
     await goTo(page, id, 1);
     for (const part of ["Hint", "It cannot"]) {
       await button(page, part).click();
@@ -279,9 +205,9 @@ test("Play continues after a card's command, and a key pauses it", { skip }, asy
 });
 
 test("on a phone, each question and its picture fit one screen", { skip }, async (t) => {
-  const vizor = await startLessons(t);
-  const page = await open(t, vizor.url, { viewport: PHONE });
-  for (const { id, steps } of await courseOf(vizor)) {
+  const lessons = await startLessons(t);
+  const page = await open(t, lessons.url, { viewport: PHONE });
+  for (const { id, steps } of await courseOf(lessons.vizor)) {
     for (const [i, { question }] of steps.entries()) {
       if (!question) continue;
       await goTo(page, id, i);
@@ -307,8 +233,8 @@ test("a removed server and the changes of membership are labeled", { skip }, asy
 });
 
 test("a student branches from Figure 8, goes back, and reopens the link and the file", { skip }, async (t) => {
-  const vizor = await startLessons(t);
-  const page = await open(t, `${vizor.url}#lesson=figure-8-overwritten&step=3`);
+  const lessons = await startLessons(t);
+  const page = await open(t, `${lessons.url}#lesson=figure-8-overwritten&step=3`);
   const start = await stateOf(page);
   const reply = "AppendEntries reply from S3 to S1";
   await button(page, reply).click();
@@ -444,4 +370,23 @@ test("a step after 500 others", { skip }, async (t) => {
   }
   assert.match(await page.textContent("#own"), /has 492 actions/);
   console.log(`# a step after 500 others: ${percentiles(times).text}; the aim is 100 ms`);
+});
+
+test("Open takes a pasted link or script, and reads only the link's fragment", { skip }, async (t) => {
+  const page = await open(t, (await startLessons(t)).url);
+  const paste = async (text) => {
+    if (!(await page.isVisible("dialog[open]"))) await button(page, "Open").click();
+    await page.getByLabel("link or script").fill(text);
+    await button(page, "Open this text").click();
+  };
+  await paste(" https://school.invalid/a?script=cluster+X#lesson=two-leaders&do=cut+S1&do=time\nout+S2\n");
+  await waitForText(page, "#own", /attempt has 2 actions/);
+  await paste("#A comment\ncluster A B");
+  await waitForText(page, ".prose", /^A comment/);
+  await paste("https://school.invalid/graftd-lessons.html");
+  await waitForText(page, "dialog[open]", /neither a script nor a link/);
+  await page.screenshot({ path: join(ARTIFACTS, "lessons-open.png") });
+  assert.deepEqual(await axeViolations(page), []);
+  await paste("javascript:alert(1)#lesson=election&step=2");
+  await waitForText(page, "#position", /^Step 2 of 5$/);
 });

@@ -79,8 +79,9 @@ function importedBy(name, found = new Set()) {
 }
 
 test("every module is used", () => {
-  const used = new Set([...importedBy("app.js"), ...importedBy("lessons.js"), "app.js", "lessons.js",
-    "core/types.js", "lessons/types.js"]);
+  const roots = ["app.js", "lessons.js", "lessons/file/main.js", "lessons/file/worker.js",
+    "core/types.js", "lessons/types.js"];
+  const used = new Set(roots.flatMap((name) => [name, ...importedBy(name)]));
   assert.deepEqual(SCRIPTS.map((file) => file.name).filter((name) => !used.has(name)), []);
 });
 
