@@ -49,7 +49,7 @@ jobs:
           path: ${{ env.CCACHE_DIR }}
           key: ccache-${{ matrix.debian }}-${{ matrix.group }}-${{ github.sha }}
           restore-keys: ccache-${{ matrix.debian }}-${{ matrix.group }}-
-      - uses: mamba-org/setup-micromamba@v2 # It provides Kubernetes, Helm and environment.yml's packages.
+      - uses: mamba-org/setup-micromamba@v2 # It provides Kubernetes, Helm, Emscripten and environment.yml's packages.
         if: matrix.group == 'compatibility' || matrix.group == 'packaging'
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
@@ -60,3 +60,22 @@ jobs:
         with:
           name: logs-${{ matrix.debian }}-${{ matrix.group }}
           path: build/test-logs
+
+  course:
+    name: The course as one file
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    container: debian:12
+    steps:
+      - run: apt-get update -q && apt-get install -q -y --no-install-recommends git ca-certificates
+      - uses: actions/checkout@v4
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+      - run: scripts/lessons.sh
+      - uses: actions/upload-artifact@v4
+        with:
+          name: graftd-lessons
+          path: build/web/graftd-lessons.html
+          if-no-files-found: error

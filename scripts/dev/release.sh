@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Builds the release artifacts in build/dist: a tarball, the Debian packages, the container images, the
-# Helm chart, the list of libraries and licenses, and checksums. Publishes nothing.
+# Helm chart, the course's file, the lists of libraries and licenses, and checksums. Publishes nothing.
 # Usage: scripts/dev/release.sh [--binary PATH] [--base IMAGE | --no-images]
 #   --binary PATH   release this graftd, built on Debian 12, and PATH-static in the tarball, instead of
 #                   compiling them
@@ -128,6 +128,7 @@ cd "$(dirname "$0")/../.."
 staging=build/dist.new
 rm -rf "$staging"
 check_for_updates
+scripts/lessons.sh
 if [ -z "$binary" ]; then
   cmake --preset artifacts >/dev/null
   "${rebuild[@]}"
@@ -145,6 +146,8 @@ timestamp=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct 2>/dev/null || date +%s
 
 print_licenses >"$staging/LICENSES.txt"
 build_tarball
+cp build/web/graftd-lessons.html "$staging/"
+cp build/web/NOTICES.txt "$staging/graftd-lessons-NOTICES.txt"
 archive container/helm graftd >"$staging/graftd-chart-$version.tgz"
 scripts/dev/package.sh --binary "$binary" >/dev/null
 cp build/package/*.deb "$staging/"

@@ -1,10 +1,11 @@
 #!/usr/bin/env bash
-# Builds the documentation as a web site with search in build/site. Neither the build nor the site
-# needs a network. Fails on a link to a missing file, and on a page that docs/README.md does not list.
+# Builds the documentation as a web site with search in build/site, with the course's file (see
+# scripts/lessons.sh). Fails on a link to a missing file, and on a page that docs/README.md does not list.
 # Usage: scripts/dev/site.sh
 set -eu
 cd "$(dirname "$0")/../.."
 scripts/install-deps.sh site
+scripts/lessons.sh
 rm -rf build/site-source
 mkdir -p build/site-source
 PYTHONPATH=$PWD/test PYTHONDONTWRITEBYTECODE=1 mkdocs build --strict --config-file scripts/dev/mkdocs.yml

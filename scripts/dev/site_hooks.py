@@ -17,6 +17,7 @@ from system.docs.pages import all_pages
 
 ROOT = Path(__file__).resolve().parents[2]
 INDEX = "docs/README.md"
+COURSE = "graftd-lessons.html"
 log = logging.getLogger("mkdocs.site")  # In strict mode, a warning fails the build.
 
 
@@ -55,11 +56,20 @@ def stage_source(stage, path):
     write(stage / f"{path}.md", f"---\nhide: [toc]\n---\n# `{path}`\n\n{body}\n")
 
 
+def offer_course(readme):
+    """Adds a button for the course after the first paragraph. The repository has no such file to link to."""
+    title, summary, rest = readme.split("\n\n", 2)
+    offer = (f'<a class="md-button md-button--primary" href="{COURSE}">Learn Raft in your browser</a> '
+             f'<a class="md-button" href="{COURSE}" download>Download the course</a>')
+    return "\n\n".join([title, summary, offer, rest])
+
+
 def on_config(config):
     stage, pages = Path(config["docs_dir"]), all_pages()
     paths = {page.path for page in pages}
     shutil.copytree(ROOT / "docs" / "images", stage / "docs" / "images", dirs_exist_ok=True)
     shutil.copy(Path(__file__).with_name("site_search.js"), stage)
+    shutil.copy(ROOT / "build" / "web" / COURSE, stage)
     for page in pages:
         text = (ROOT / page.path).read_text("utf-8")
         for _, link in page.links:
@@ -68,6 +78,8 @@ def on_config(config):
             if file and path not in paths and not path.endswith(IMAGE_SUFFIXES) and (ROOT / path).exists():
                 stage_source(stage, path)
                 text = text.replace(f"]({link})", f"]({file.rstrip('/')}.md)")
+        if page.path == "README.md":
+            text = offer_course(text)
         write(stage / page.path, text)
     config["nav"] = navigation(paths)
 

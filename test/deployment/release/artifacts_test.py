@@ -58,6 +58,9 @@ def check_contents(libraries):
     licenses = artifact("LICENSES.txt").read_text()
     for library in libraries:
         assert re.search(rf"^{library['name']} +{library['version']} +\S+$", licenses, re.M), library
+    notices = artifact("graftd-lessons-NOTICES.txt").read_text()
+    assert all(name in notices for name in ("Boost", "fmt", "xxHash", "Emscripten", "musl", "libc++")), notices
+    assert notices in artifact("graftd-lessons.html").read_text()
     with tarfile.open(artifact("graftd-chart-*")) as chart:
         assert {"graftd/Chart.yaml", "graftd/templates/statefulset.yaml"} <= set(chart.getnames())
 
@@ -109,6 +112,7 @@ def check_images(version):
 
 def test_each_artifact_installs_as_documented(options):
     build = json.loads(run(graftd(), "version", "-json"))
+    run(REPOSITORY / "scripts/lessons.sh")  # It may install Emscripten, and the daemon's namespace has no network.
     with fresh_docker() as docker:
         docker.script("base-image.sh", BASE_IMAGE)
         flags = options.release_flags.split()
