@@ -12,7 +12,9 @@
 // clang-format off
 EM_JS(void, copy_script, (char* to), { HEAPU8.set(Module["script"], to); })
 EM_JS(void, announce_line, (std::size_t line), { Module["onLine"](line); })
-EM_JS(void, pass_text, (const char* text, std::size_t size), { Module["text"] = HEAPU8.slice(text, text + size); })
+EM_JS(void, pass_text, (const char* text, std::size_t size), {
+  Module["text"] = HEAPU8.slice(text, text + size);
+})
 // clang-format on
 
 // Replays the `size` bytes of Module.script, and leaves the result or the error in Module.text.
