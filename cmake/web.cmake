@@ -7,7 +7,8 @@ set(web_include ${PROJECT_BINARY_DIR}/include)
 file(MAKE_DIRECTORY ${web_include})
 foreach(header boost/json.hpp fmt/format.h xxhash.h)
   string(REGEX REPLACE "/.*" "" name ${header})
-  find_path(directory_of_${name} ${header} PATHS $ENV{CONDA_PREFIX}/include /usr/include NO_CMAKE_FIND_ROOT_PATH REQUIRED)
+  find_path(directory_of_${name} ${header} PATHS /usr/include $ENV{CONDA_PREFIX}/include
+            NO_DEFAULT_PATH NO_CMAKE_FIND_ROOT_PATH REQUIRED)
   file(CREATE_LINK ${directory_of_${name}}/${name} ${web_include}/${name} SYMBOLIC)
 endforeach()
 

@@ -1,4 +1,4 @@
-# Publishes the documentation site, with the course, on GitHub Pages. Only the owner can start it, under
+# Publishes the documentation site, with the course, on GitHub Pages. It runs only if the owner starts it, under
 # Actions, after choosing "GitHub Actions" as the source in the repository's settings for Pages.
 name: pages
 
@@ -31,6 +31,7 @@ jobs:
 
   publish:
     needs: build
+    if: github.triggering_actor == (vars.PAGES_OWNER || github.repository_owner)
     runs-on: ubuntu-24.04
     permissions:
       pages: write

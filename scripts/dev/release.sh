@@ -128,8 +128,8 @@ cd "$(dirname "$0")/../.."
 staging=build/dist.new
 rm -rf "$staging"
 check_for_updates
-scripts/lessons.sh
 if [ -z "$binary" ]; then
+  rm -rf build/web
   cmake --preset artifacts >/dev/null
   "${rebuild[@]}"
   binary=build/artifacts/graftd
@@ -138,6 +138,7 @@ for program in "$binary" "$binary-static"; do
   [ -x "$program" ] || fail "$program is not an executable file; build the targets graftd and graftd-static"
 done
 check_static_binary
+scripts/lessons.sh
 version=$("$binary" version | awk 'NR == 1 { print $2 }')
 grep -qxF "appVersion: $version" container/helm/graftd/Chart.yaml ||
   fail "the Helm chart is not for graftd $version; update container/helm/graftd/Chart.yaml"

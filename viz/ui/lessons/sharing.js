@@ -20,8 +20,9 @@ export function initSharing(session) {
   byId("save").addEventListener("click", () => {
     const name = `${session.lesson?.id || "experiment"}.scenario`;
     download(name, session.script());
-    // A frame cannot find out whether its download was blocked.
-    if (window === top) return;
+    // A frame or another sandbox, which has no origin, cannot find out if it may download.
+    const isSandboxed = window.origin === "null" && location.protocol !== "file:";
+    if (window === top && !isSandboxed) return;
     showText(`If ${name} was not downloaded, copy its text from here.`, session.script());
   });
   initOpen(session);
@@ -59,6 +60,16 @@ function makeTextDialog() {
   };
 }
 
+/**
+ * Returns the fragment of a pasted link, if the text is one. The rest is not read, so the link may
+ * be from any copy of the course. A mail program may have wrapped it, or put it in angle brackets.
+ * @param {string} text
+ */
+function findFragment(text) {
+  const [beforeSignature = ""] = text.split(/>|\n\s*\n/);
+  return /^[^#]*(#(?:lesson|script)=.*)/.exec(beforeSignature.replace(/\s/g, ""))?.[1];
+}
+
 /** @param {Session} session */
 function initOpen(session) {
   const file = el("input", { id: "file", type: "file", hidden: true });
@@ -70,17 +81,15 @@ function initOpen(session) {
     box, problem, el("div", { class: "buttons" }, accept, choose), file);
   document.body.append(dialog);
 
-  /** @param {string} text */
-  function open(text) {
-    // Only a link's fragment is read, so it may be from any copy of the course.
-    const fragment = /^[^\s#]*(#(?:lesson|script)=.*)/s.exec(text.trim())?.[1];
-    if (!fragment && !/\s/.test(text.trim())) {
+  function openText() {
+    const text = box.value.trim();
+    const fragment = findFragment(text);
+    if (!fragment && !/\n|^\w+ /.test(text)) {
       return setText(problem, "This is neither a script nor a link from Copy link, which has " +
         "#lesson= or #script= in it. Paste all of it.");
     }
     dialog.close();
-    // A mail program may have wrapped the link.
-    void (fragment ? session.load(fragment.replace(/\s/g, "")) : session.open({ id: "", text }));
+    void (fragment ? session.load(fragment) : session.open({ id: "", text }));
   }
 
   byId("open").addEventListener("click", () => {
@@ -89,11 +98,13 @@ function initOpen(session) {
     dialog.showModal();
     box.focus();
   });
-  accept.addEventListener("click", () => open(box.value));
+  accept.addEventListener("click", openText);
   choose.addEventListener("click", () => file.click());
   file.addEventListener("change", async () => {
     const text = await file.files?.[0]?.slice(0, FILE_BYTES_MAX).text();
     file.value = "";
-    if (text !== undefined) open(text);
+    if (text === undefined) return;
+    dialog.close();
+    await session.open({ id: "", text });
   });
 }

@@ -74,11 +74,12 @@ test("a number beyond 32 bits has the same effect in every place", async (t) => 
   const reference = await readFile(new URL("../../../../docs/reference/scenarios.md", import.meta.url), "utf8");
   const options = new Set([...reference.matchAll(/`(\w+_(?:max|logs|ms|bytes|work))`/g)].map(([, name]) => name));
   assert.ok(options.size > 10);
+  const accepts = async (script) => assert.equal((await compare(script, script)).message, undefined, script);
   const work = "put S1 x=1\nput S1 y=2\nstabilize\nget S1 x\nstabilize\n";
   for (const number of [2 ** 32, 2 ** 32 + 1]) {
-    for (const option of options) await compare(option, `option ${option} ${number}\n${ELECTED}${work}`);
+    for (const option of options) await accepts(`option ${option} ${number}\n${ELECTED}${work}`);
     for (const command of ["deliver *>* #", "drop *>* #", "duplicate *>* #", "sleep * #", "log S2 # #"]) {
-      await compare(command, `${ELECTED}put S1 x=1\n${command.replaceAll("#", number)}\n`);
+      await accepts(`${ELECTED}put S1 x=1\n${command.replaceAll("#", number)}\n`);
     }
   }
 });

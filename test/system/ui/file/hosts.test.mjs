@@ -99,6 +99,13 @@ test("a frame with only allow-scripts can type, save and open", async (t) => {
   assert.match(await frame.getByLabel("text to copy").inputValue(), /graftd-lessons\.html#script=Title/);
 });
 
+test("Save shows its text in a sandbox that is no frame", async (t) => {
+  const { url } = await startSite(t, { "content-security-policy": "sandbox allow-scripts" });
+  const page = await open(t, `${url}raft.html`);
+  await button(page, "Save").click();
+  assert.match(await page.getByLabel("text to copy").inputValue(), /^Title: /);
+});
+
 test("the page says why it cannot start, and the guide's policy lets it", async (t) => {
   const inline = "default-src 'none'; img-src data:; style-src 'unsafe-inline'; script-src 'unsafe-inline'";
   for (const [policy, text] of [

@@ -11,7 +11,7 @@ scripts/lessons.sh
 test/system/ui/run.sh --install
 if ! command -v geckodriver >/dev/null && command -v micromamba >/dev/null; then
   echo 'Installing Firefox'
-  micromamba create -q -y -p "$firefox" -c conda-forge firefox geckodriver || true
+  micromamba create -q -y -p "$firefox" -c conda-forge firefox geckodriver
 fi
 
 cd test/system/ui
