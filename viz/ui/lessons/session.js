@@ -119,7 +119,8 @@ export class Session {
     const fields = new URLSearchParams(hasText ? { script: text } : { lesson: id });
     if (this.step > 1) fields.set("step", String(this.step));
     for (const command of this.commands) fields.append("do", command);
-    return `#${fields}`;
+    // Chat programs take a final asterisk for markup.
+    return `#${fields}`.replaceAll("*", "%2A");
   }
 
   /**
@@ -130,7 +131,8 @@ export class Session {
     return this.#change(async () => {
       const { course, file } = await this.engine.loadCourse();
       this.lessons = file === null ? course : [{ id: FILE_ID, text: file }, ...course];
-      const fields = new URLSearchParams(fragment.slice(1));
+      // A course site may have escaped the link twice.
+      const fields = new URLSearchParams(fragment.slice(1).replaceAll("&amp;", "&"));
       const [id, text] = [fields.get("lesson"), fields.get("script")];
       const lesson = text === null
         ? this.lessons.find((each) => id === null || each.id === id) : { id: "", text };

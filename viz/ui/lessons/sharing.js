@@ -62,12 +62,12 @@ function makeTextDialog() {
 
 /**
  * Returns the fragment of a pasted link, if the text is one. The rest is not read, so the link may
- * be from any copy of the course. A mail program may have wrapped it, or put it in angle brackets.
+ * be from any copy of the course. A mail program may have wrapped it, or put it in brackets.
  * @param {string} text
  */
 function findFragment(text) {
-  const [beforeSignature = ""] = text.split(/>|\n\s*\n/);
-  return /^[^#]*(#(?:lesson|script)=.*)/.exec(beforeSignature.replace(/\s/g, ""))?.[1];
+  const [beforeSignature = ""] = text.split(/\n\s*\n/);
+  return /^[^#]*(#(?:lesson|script)=[^>")]*)/.exec(beforeSignature.replace(/\s/g, ""))?.[1];
 }
 
 /** @param {Session} session */

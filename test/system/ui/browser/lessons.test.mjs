@@ -382,6 +382,7 @@ test("Open takes a pasted link or script, and reads only the link's fragment", {
   await paste(" https://school.invalid/a?script=cluster+X#lesson=two-leaders&do=cut+S1&do=time\nout+S2\n");
   await waitForText(page, "#own", /attempt has 2 actions/);
   for (const [text, step] of [["<https://x/a.html#lesson=election&step=3>", 3],
+    ["See [this](a.html#lesson=election&amp;step=2).", 2],
     ["file:///My Course/\na.html#lesson=election&step=4\n\nRegards, Ann", 4]]) {
     await paste(text);
     await waitForText(page, "#position", new RegExp(`^Step ${step} of 5$`));
