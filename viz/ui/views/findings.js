@@ -12,11 +12,42 @@ const [EXPANDED_MAX, LISTED_MAX] = [2, 5];
 /** In a live cluster, a finding is folded this long after it has ended. */
 const RECENT_US = 300e6;
 const TEXT_CHARS_MAX = 1000;
-/** The view that shows the evidence for a cause, if not the events. @type {[RegExp, string][]} */
-const EVIDENCE_VIEWS = [
-  [/^(apply-backlog|expensive-client|failing-client|stalled-watcher|slow-requests)$/, "clients"],
-  [/^lease-pileup$/, "leases"], [/^quota-exceeded$/, "space"],
-  [/^(disk-|slow-disk|cpu-|slow-link|lossy-link|replication-lag|process-paused)/, "metrics"]];
+/** The view that shows the evidence for the causes with these prefixes, if not the events. */
+const EVIDENCE_VIEWS = {
+  clients: ["apply-backlog", "expensive-client", "failing-client", "stalled-watcher", "slow-requests"],
+  leases: ["lease-pileup"],
+  space: ["quota-exceeded"],
+  metrics: ["disk-", "slow-disk", "cpu-", "slow-link", "lossy-link", "replication-lag", "process-paused"],
+};
+
+/** @param {string} cause */
+function evidenceViewOf(cause) {
+  for (const [view, prefixes] of Object.entries(EVIDENCE_VIEWS)) {
+    if (prefixes.some((prefix) => cause.startsWith(prefix))) return view;
+  }
+  return "events";
+}
+
+/**
+ * Returns when a finding applied, such as "since 14:05" or "14:05 to 14:07".
+ * @param {Finding} finding
+ * @param {number} clock
+ */
+function describePeriod({ from, to, since, ongoing }, clock) {
+  const times = [from, to].flatMap((at) => (at ? [dayTime(at, clock)] : []));
+  if (!ongoing) return [...new Set(times)].join(" to ");
+  return `since ${since ? dayTime(since, clock) : times[0]}`;
+}
+
+/**
+ * Returns when a finding has ended. One that goes on or is from a recording counts as the newest.
+ * @param {Finding} finding
+ * @param {boolean} isLive
+ */
+function endOf({ ongoing, to }, isLive) {
+  if (ongoing || !isLive) return Number.MAX_SAFE_INTEGER;
+  return to ?? 0;
+}
 
 /**
  * Replaces the children of `parent` only if they differ, which preserves focus and selection.
@@ -52,7 +83,7 @@ class FindingCard {
    * @param {boolean} mayExpand
    */
   draw(finding, { live, clock }, mayExpand) {
-    const { cause, severity, from, to, ongoing, count, sample, advice } = finding;
+    const { cause, severity, ongoing, count, sample, advice } = finding;
     const state = live && !ongoing ? "ended" : severity;
     setAttribute(this.element, "class", `finding is-${state}`);
     setAttribute(this.element, "data-cause", cause);
@@ -63,16 +94,14 @@ class FindingCard {
       this.expanded = expanded;
       this.element.open = expanded;
     }
-    const times = [...new Set([from, to].flatMap((at) => (at ? [dayTime(at, clock)] : [])))];
     setText(this.explanation,
       (state === "ended" ? "Ended: " : "") + sanitize(finding.explanation, TEXT_CHARS_MAX));
-    const since = finding.since ? dayTime(finding.since, clock) : times[0];
-    setText(this.facts, [state, cause, ongoing ? `since ${since}` : times.join(" to "),
+    setText(this.facts, [state, cause, describePeriod(finding, clock),
       `${formatCount(count)}\u00a0sample${count === 1 ? "" : "s"}`,
     ].filter(Boolean).join(" · "));
     setText(this.consequence, sanitize(finding.consequence, TEXT_CHARS_MAX));
     setText(this.sample, sanitize(sample, TEXT_CHARS_MAX));
-    const view = (live && EVIDENCE_VIEWS.find(([causes]) => causes.test(cause))?.[1]) || "events";
+    const view = live ? evidenceViewOf(cause) : "events";
     this.link.href = `#view=${view}`;
     setText(this.link, `Show ${view}`);
     if (advice === this.adviceText) return;
@@ -108,20 +137,19 @@ export class FindingsView extends HTMLElement {
     const [listed, folded] = [[], []];
     const advised = new Set();
     // In a live cluster, findings that have ended are listed newest first.
-    const endOf = (/** @type {Finding} */ { ongoing, to }) =>
-      (ongoing || !live ? Number.MAX_SAFE_INTEGER : to ?? 0);
-    for (const finding of [...findings].sort((a, b) => endOf(b) - endOf(a))) {
+    for (const finding of [...findings].sort((a, b) => endOf(b, live) - endOf(a, live))) {
       let key = JSON.stringify([finding.cause, finding.members, finding.from]);
       while (this.cards.has(key)) key += "+";
       const card = previous.get(key) ?? new FindingCard();
       this.cards.set(key, card);
       const isListed = finding.severity !== "info" && listed.length < LISTED_MAX &&
-        clock - endOf(finding) < RECENT_US;
+        clock - endOf(finding, live) < RECENT_US;
       // Advice that is already shown for another member is not repeated.
       card.draw(finding, timeline,
         isListed && advised.size < EXPANDED_MAX && !advised.has(finding.advice));
       if (isListed) advised.add(finding.advice);
-      (isListed ? listed : folded).push(card.element);
+      const list = isListed ? listed : folded;
+      list.push(card.element);
     }
     setChildren(this.listed, listed);
     setChildren(this.folded, folded);
