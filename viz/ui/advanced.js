@@ -43,9 +43,17 @@ const metrics = defineView("vizor-metrics", MetricsView);
 const events = defineView("vizor-events", EventsView);
 const scrub = defineView("vizor-scrub", ScrubberView);
 const exporter = defineView("vizor-export", ExportView);
-const player = new Player(store, () => scrub.speedFactor, (n) => events.show(n));
-const { buildHash, scheduleUrlUpdate, cancelUrlUpdate, restore } =
-  createUrlSync(store, events, spacetime, grid);
+const player = new Player(
+  store,
+  () => scrub.speedFactor,
+  (n) => events.show(n),
+);
+const { buildHash, scheduleUrlUpdate, cancelUrlUpdate, restore } = createUrlSync(
+  store,
+  events,
+  spacetime,
+  grid,
+);
 const filterBox = /** @type {HTMLInputElement} */ (byId("filter"));
 const findBox = /** @type {HTMLInputElement} */ (byId("find"));
 
@@ -56,7 +64,9 @@ const findBox = /** @type {HTMLInputElement} */ (byId("find"));
  * @type {{draw: (store: import("./core/store.js").Store, now: number) => void}[][]}
  */
 const parts = [
-  [streamStatus, events], [spacetime], [cluster, client, faultBar, checks],
+  [streamStatus, events],
+  [spacetime],
+  [cluster, client, faultBar, checks],
   [inspector, grid, metrics, scrub],
 ];
 const drawPart = (/** @type {typeof parts[0]} */ part) =>
@@ -196,8 +206,10 @@ function step(direction) {
 async function stepToElection(direction) {
   const { cursor, cursorAt } = store;
   const starts = timeline.leaders.filter(({ leader }) => leader !== null).map(({ from }) => from);
-  const at = direction > 0 ? starts.find((from) => from > cursorAt + 1000)
-    : starts.findLast((from) => from < cursorAt - 1000);
+  const at =
+    direction > 0
+      ? starts.find((from) => from > cursorAt + 1000)
+      : starts.findLast((from) => from < cursorAt - 1000);
   if (at !== undefined) await store.history.loadAroundTime(at);
   selectEvent(store.journal.nearest(cursor, direction, ELECTION));
 }
@@ -239,7 +251,8 @@ export function openExport() {
 
 /** The actions of the keys (core/shortcuts.js) and buttons. @type {Record<string, () => void>} */
 const ACTIONS = {
-  play, escape,
+  play,
+  escape,
   live: follow,
   filter: focusFilter,
   previous: () => step(-1),
@@ -342,7 +355,12 @@ setInterval(drawAges, TICK_MS);
 events.start(store);
 const embeddedLog = document.getElementById("record");
 if (embeddedLog) {
-  const message = openEventLog(store, embeddedLog.textContent ?? "", "this file", Date.now(),
-    JSON.parse(decodeURIComponent(embeddedLog.dataset["state"] ?? "null")));
+  const message = openEventLog(
+    store,
+    embeddedLog.textContent ?? "",
+    "this file",
+    Date.now(),
+    JSON.parse(decodeURIComponent(embeddedLog.dataset["state"] ?? "null")),
+  );
   if (store.journal.end === 0) store.notice = message;
 }

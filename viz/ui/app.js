@@ -51,7 +51,13 @@ import * as storeConsole from "./console.js";
 import { transferLeadership } from "./console/actions.js";
 import { archiveHealth } from "./console/archive_health.js";
 import {
-  byId, defineView, delegateClick, el, setAttribute, setText, toggleDialog,
+  byId,
+  defineView,
+  delegateClick,
+  el,
+  setAttribute,
+  setText,
+  toggleDialog,
 } from "./core/dom.js";
 import { summaryOf } from "./core/headline.js";
 import { isAdvanced, levelOf } from "./core/view_registry.js";
@@ -87,20 +93,36 @@ const CACHE_KEY = `graftd-story ${location.pathname}`;
 const CACHE_CHARS_MAX = 200_000;
 /** The cache only bridges a reload. An older state would be mistaken for the present. */
 const CACHE_AGE_MS_MAX = 5000;
-const EMPTY_SUMMARY = { at: 0, level: "", title: [["Nothing has happened here yet."]],
-  facts: ["vizor shows what happens in a Raft cluster: which node is leader, since when, and " +
-    "why. Two ways to start:"], members: [], states: [] };
-const UNREPORTED_SUMMARY = { ...EMPTY_SUMMARY, title: [["The state of the cluster is unknown."]],
-  facts: ["No member has reported yet."] };
-const LOG_LINES_SUMMARY = { ...EMPTY_SUMMARY, title: [["vizor has received only log lines."]],
-  facts: ["The Events view lists them. Health and incidents require graftd nodes."] };
+const EMPTY_SUMMARY = {
+  at: 0,
+  level: "",
+  title: [["Nothing has happened here yet."]],
+  facts: [
+    "vizor shows what happens in a Raft cluster: which node is leader, since when, and " +
+      "why. Two ways to start:",
+  ],
+  members: [],
+  states: [],
+};
+const UNREPORTED_SUMMARY = {
+  ...EMPTY_SUMMARY,
+  title: [["The state of the cluster is unknown."]],
+  facts: ["No member has reported yet."],
+};
+const LOG_LINES_SUMMARY = {
+  ...EMPTY_SUMMARY,
+  title: [["vizor has received only log lines."]],
+  facts: ["The Events view lists them. Health and incidents require graftd nodes."],
+};
 
 /**
  * The headline for each connection phase while there is no cluster to show.
  * @type {Record<string, string>}
  */
-const PLACEHOLDERS = { refused: "Incompatible vizor version",
-  file: "For this file’s incidents, run graftd vizor replay" };
+const PLACEHOLDERS = {
+  refused: "Incompatible vizor version",
+  file: "For this file’s incidents, run graftd vizor replay",
+};
 
 initTheme();
 initNavigation();
@@ -212,8 +234,10 @@ let urlTimer = 0;
 function writeUrl() {
   clearTimeout(urlTimer);
   const { selectedId, stepIndex } = selection;
-  const fields =
-    new URLSearchParams({ story: selectedId, ...(stepIndex >= 0 && { row: String(stepIndex) }) });
+  const fields = new URLSearchParams({
+    story: selectedId,
+    ...(stepIndex >= 0 && { row: String(stepIndex) }),
+  });
   const home = awaitsDefaultView || defaultView() === "" ? "" : "#story";
   const hash = selectedId === "" ? home : `#${fields.toString().replaceAll("%2F", "/")}`;
   if (levelOf(location.hash) !== "story" || hash === location.hash) return;
@@ -409,10 +433,23 @@ function loadCache() {
 
 /** Caches a live timeline in localStorage, unless it is too large. */
 function saveCache() {
-  const { members, now: last, leaders: all, incidents, healthy_periods, source, received } =
-    timeline;
-  const text = JSON.stringify({ members, now: last, leaders: all, incidents, healthy_periods,
-    savedAt: Date.now() });
+  const {
+    members,
+    now: last,
+    leaders: all,
+    incidents,
+    healthy_periods,
+    source,
+    received,
+  } = timeline;
+  const text = JSON.stringify({
+    members,
+    now: last,
+    leaders: all,
+    incidents,
+    healthy_periods,
+    savedAt: Date.now(),
+  });
   if (source !== "" || !received || text.length > CACHE_CHARS_MAX) return;
   try {
     localStorage.setItem(CACHE_KEY, text);

@@ -35,8 +35,16 @@ const heading = el("h1");
 const identity = el("span", { class: "actions" });
 const staleNote = el("p", { class: "level-warn", role: "status" });
 const content = el("div");
-byId("main").append(el("div", { id: "console", class: "console wrap" },
-  el("div", { class: "console-head" }, heading, identity), archiveBar, staleNote, content));
+byId("main").append(
+  el(
+    "div",
+    { id: "console", class: "console wrap" },
+    el("div", { class: "console-head" }, heading, identity),
+    archiveBar,
+    staleNote,
+    content,
+  ),
+);
 
 let keysView = new KeysView();
 let [view, hasStore, pollAt, reads] = ["", true, Infinity, 0];
@@ -59,11 +67,18 @@ function identityLabel() {
 function drawIdentity() {
   if (hasArchive) return identity.replaceChildren(button("Refresh", shell.refresh));
   identity.replaceChildren(
-    muted(identityLabel(),
-      !session.allowsWrites && el("span", { class: "tag",
-        title: "Start vizor with -allow-writes to make changes here." }, "read-only")),
+    muted(
+      identityLabel(),
+      !session.allowsWrites &&
+        el(
+          "span",
+          { class: "tag", title: "Start vizor with -allow-writes to make changes here." },
+          "read-only",
+        ),
+    ),
     session.token ? button("Sign out", signOut) : button("Sign in", signIn),
-    button("Refresh", shell.refresh));
+    button("Refresh", shell.refresh),
+  );
 }
 
 /** Reads and shows a view other than Keys. */
@@ -73,7 +88,7 @@ async function read() {
   reads += 1;
   const number = reads;
   [pollAt, session.isStale] = [Infinity, false];
-  const error = build && await fill(/** @type {HTMLElement} */ (content.firstChild), build);
+  const error = build && (await fill(/** @type {HTMLElement} */ (content.firstChild), build));
   const isDenied = error instanceof ApiError && error.isDenial;
   if (number === reads && !isDenied) {
     pollAt = Date.now() + Math.max(pollMs, POLL_BACKOFF * (Date.now() - started));
@@ -98,7 +113,7 @@ async function reload() {
 
 /** Checks the archive. One that could not be opened is tried again once its health changes. */
 async function pollArchive() {
-  if (await archiveHealth.check() && isOpening) await reload();
+  if ((await archiveHealth.check()) && isOpening) await reload();
 }
 
 /** @param {boolean} reloads False if only the selection within the view has changed. */
@@ -125,8 +140,14 @@ function draw(reloads) {
  */
 export function show(name, { source, vizor }) {
   const { allowsWrites, hasArchive: isArchive } = vizor;
-  const key = JSON.stringify([name, source, allowsWrites, isArchive, startupToken(),
-    chosenMoment()]);
+  const key = JSON.stringify([
+    name,
+    source,
+    allowsWrites,
+    isArchive,
+    startupToken(),
+    chosenMoment(),
+  ]);
   if (key === shownKey && (name === "" || location.hash === shownHash)) return;
   const reloads = key !== shownKey;
   [shownKey, shownHash, view, hasStore] = [key, location.hash, name, source === ""];
@@ -144,7 +165,9 @@ Object.assign(shell, { refresh: () => void reload(), signIn });
 setInterval(() => {
   setText(staleNote, session.isStale ? "No quorum confirmed this data, so it may be stale." : "");
   // Replacing the tables would take away the focus or the text that the viewer has selected.
-  const isInUse = content.contains(document.activeElement) || !getSelection()?.isCollapsed ||
+  const isInUse =
+    content.contains(document.activeElement) ||
+    !getSelection()?.isCollapsed ||
     document.querySelector("dialog[open]");
   if (PAGES[view]?.pollMs && Date.now() >= pollAt && !document.hidden && !isInUse) void read();
   if (hasArchive && Date.now() >= archiveHealth.checkAt && !document.hidden) void pollArchive();

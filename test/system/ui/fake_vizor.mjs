@@ -10,8 +10,8 @@ import { fileURLToPath } from "node:url";
 import { EMPTY_TIMELINE } from "./timelines.mjs";
 
 // The bundle if run.sh found one, otherwise the sources.
-const UI_DIR = process.env.GRAFTD_UI ??
-  join(dirname(fileURLToPath(import.meta.url)), "../../../viz/ui");
+const UI_DIR =
+  process.env.GRAFTD_UI ?? join(dirname(fileURLToPath(import.meta.url)), "../../../viz/ui");
 const WEBSOCKET_GUID = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
 const BATCH_MAX = 5000;
 
@@ -25,8 +25,14 @@ const TYPES = { ".html": "text/html; charset=utf-8", ".js": "text/javascript", "
 /** Returns the cluster state that vizor reports before it has received any event. */
 export function emptyState() {
   return {
-    verdict: { level: "warn", text: "" }, leader: null, term: 0, commit: 0, nodes: {}, faults: [],
-    counters: { events: 0, duplicates: 0, malformed: 0, gaps: 0, late: 0 }, violations: [],
+    verdict: { level: "warn", text: "" },
+    leader: null,
+    term: 0,
+    commit: 0,
+    nodes: {},
+    faults: [],
+    counters: { events: 0, duplicates: 0, malformed: 0, gaps: 0, late: 0 },
+    violations: [],
     checks: [],
   };
 }
@@ -65,12 +71,12 @@ export class FakeVizor {
     this.events = [];
     this.state = emptyState();
     this.timeline = EMPTY_TIMELINE;
-    this.recorded = false;  // If true, "welcome" announces a finished recording.
-    this.unresponsive = false;  // If true, /api/story and "hello" get no response.
-    this.clients = new Set();  // The WebSockets that have been sent "welcome".
-    this.sockets = new Set();  // All WebSockets.
-    this.hellos = [];  // The `after` ordinal of each "hello".
-    this.fetched = [];  // [from, count] of each /api/events request.
+    this.recorded = false; // If true, "welcome" announces a finished recording.
+    this.unresponsive = false; // If true, /api/story and "hello" get no response.
+    this.clients = new Set(); // The WebSockets that have been sent "welcome".
+    this.sockets = new Set(); // All WebSockets.
+    this.hellos = []; // The `after` ordinal of each "hello".
+    this.fetched = []; // [from, count] of each /api/events request.
     this.violations = 0;
     this.version = 1;
     this.run = "first";
@@ -97,7 +103,9 @@ export class FakeVizor {
     const url = new URL(request.url, "http://x");
     const send = (status, type, body) => {
       response.writeHead(status, {
-        "content-type": type, "content-security-policy": CSP, "x-content-type-options": "nosniff",
+        "content-type": type,
+        "content-security-policy": CSP,
+        "x-content-type-options": "nosniff",
         "referrer-policy": "no-referrer",
       });
       response.end(body);
@@ -110,12 +118,18 @@ export class FakeVizor {
     }
     if (url.pathname === "/api/stats") {
       const events = this.events.slice(Number(url.searchParams.get("from")));
-      return send(200, "application/json",
-        JSON.stringify(events.filter(({ type }) => type === "node.stat")));
+      return send(
+        200,
+        "application/json",
+        JSON.stringify(events.filter(({ type }) => type === "node.stat")),
+      );
     }
     if (url.pathname === "/api/store") {
-      return send(404, "application/json",
-        JSON.stringify({ error: { code: "no_store", message: "the fake vizor has no store" } }));
+      return send(
+        404,
+        "application/json",
+        JSON.stringify({ error: { code: "no_store", message: "the fake vizor has no store" } }),
+      );
     }
     if (url.pathname === "/api/status") {
       return send(200, "application/json", JSON.stringify(this.state));
@@ -126,10 +140,14 @@ export class FakeVizor {
     }
     if (url.pathname === "/api/search") {
       const { q, before } = Object.fromEntries(url.searchParams);
-      const linked = q?.startsWith('"seq":') &&
+      const linked =
+        q?.startsWith('"seq":') &&
         this.events.findLast((event) => event.n < Number(before) && q === `"seq":${event.seq},`);
-      return send(200, "application/json",
-        JSON.stringify({ numbers: linked ? [linked.n] : [], next: 0, first: 0, end: 0 }));
+      return send(
+        200,
+        "application/json",
+        JSON.stringify({ numbers: linked ? [linked.n] : [], next: 0, first: 0, end: 0 }),
+      );
     }
     // Only the home view requests 12 bins. Tests that seek to unloaded events need a real vizor.
     if (url.pathname === "/api/histogram" && url.searchParams.get("bins") === "12") {
@@ -147,8 +165,10 @@ export class FakeVizor {
   #upgrade(request, socket) {
     const key = request.headers["sec-websocket-key"] + WEBSOCKET_GUID;
     const accept = createHash("sha1").update(key).digest("base64");
-    socket.write("HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\n" +
-      `Connection: Upgrade\r\nSec-WebSocket-Accept: ${accept}\r\n\r\n`);
+    socket.write(
+      "HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\n" +
+        `Connection: Upgrade\r\nSec-WebSocket-Accept: ${accept}\r\n\r\n`,
+    );
     this.sockets.add(socket);
     socket.on("error", () => {});
     socket.on("close", () => this.clients.delete(socket) && this.sockets.delete(socket));
@@ -166,8 +186,19 @@ export class FakeVizor {
     const isNewLog = hello.after < 0 || hello.run !== this.run || hello.after + 1 > next;
     const from = isNewLog ? next : hello.after + 1;
     this.clients.add(socket);
-    this.send({ type: "welcome", version: this.version, run: this.run, first: 0, next, from,
-      keyframe: isNewLog ? this.state : null, recorded: this.recorded }, socket);
+    this.send(
+      {
+        type: "welcome",
+        version: this.version,
+        run: this.run,
+        first: 0,
+        next,
+        from,
+        keyframe: isNewLog ? this.state : null,
+        recorded: this.recorded,
+      },
+      socket,
+    );
     if (from < next) this.#sendEvents(from, socket);
     this.send({ type: "story", gone: [], ...this.timeline }, socket);
   }
@@ -202,8 +233,9 @@ export class FakeVizor {
   /** Merges `delta` into the incident timeline and sends it to all clients. */
   updateTimeline(delta) {
     const ids = new Set((delta.incidents ?? []).map(({ id }) => id));
-    const incidents = (delta.incidents ?? [])
-      .concat(this.timeline.incidents.filter(({ id }) => !ids.has(id)));
+    const incidents = (delta.incidents ?? []).concat(
+      this.timeline.incidents.filter(({ id }) => !ids.has(id)),
+    );
     this.timeline = { ...this.timeline, ...delta, incidents };
     this.send({ type: "story", ...delta });
   }

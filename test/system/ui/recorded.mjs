@@ -12,7 +12,10 @@ export function recordedText() {
 }
 
 export function recordedEvents() {
-  return recordedText().trim().split("\n").map((line) => JSON.parse(line));
+  return recordedText()
+    .trim()
+    .split("\n")
+    .map((line) => JSON.parse(line));
 }
 
 /** Returns the cluster state that vizor would report after `events`. */

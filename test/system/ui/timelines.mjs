@@ -11,23 +11,40 @@ const read = (name) => JSON.parse(readFileSync(new URL(`timelines/${name}.json`,
  * recorded: what `graftd vizor replay` reports for the recording of recorded.mjs.
  */
 export const TIMELINES = Object.fromEntries(
-  ["idle", "killed", "partition", "nine", "slow_disk", "recorded"]
-    .map((name) => [name, read(name)]));
+  ["idle", "killed", "partition", "nine", "slow_disk", "recorded"].map((name) => [
+    name,
+    read(name),
+  ]),
+);
 
 /** The timeline before any node has reported. */
-export const EMPTY_TIMELINE = { members: [],
+export const EMPTY_TIMELINE = {
+  members: [],
   now: { at: 0, level: "ok", title: [], facts: [], states: [] },
-  leaders: [], incidents: [], healthy_periods: [] };
+  leaders: [],
+  incidents: [],
+  healthy_periods: [],
+};
 
 /** Resizes `timeline` to `count` members. Added members copy the state of the last one. */
 export function withMembers(timeline, count) {
   const members = Array.from({ length: count }, (_, at) => `node${at}`);
   const fit = (states) => members.map((_, at) => states[at] ?? states.at(-1));
-  const resizeStep = (step) => ({ ...step, states: fit(step.states),
-    ...(step.votes && { votes: step.votes.filter(([name]) => members.includes(name)) }) });
-  return { ...timeline, members, now: { ...timeline.now, states: fit(timeline.now.states) },
-    incidents: timeline.incidents.map((one) => ({ ...one, before: fit(one.before),
-      steps: one.steps.filter((step) => members.includes(step.member)).map(resizeStep) })) };
+  const resizeStep = (step) => ({
+    ...step,
+    states: fit(step.states),
+    ...(step.votes && { votes: step.votes.filter(([name]) => members.includes(name)) }),
+  });
+  return {
+    ...timeline,
+    members,
+    now: { ...timeline.now, states: fit(timeline.now.states) },
+    incidents: timeline.incidents.map((one) => ({
+      ...one,
+      before: fit(one.before),
+      steps: one.steps.filter((step) => members.includes(step.member)).map(resizeStep),
+    })),
+  };
 }
 
 /**
@@ -38,12 +55,14 @@ export function withDown(timeline, first, count) {
   const names = members.slice(first, first + count);
   const problem = `${names.slice(0, 3).join(", ")} and ${count - 3} others are down.`;
   const states = now.states.map((state, at) =>
-    at >= first && at < first + count ? { ...state, state: "down" } : state);
+    at >= first && at < first + count ? { ...state, state: "down" } : state,
+  );
   return { ...timeline, now: { ...now, level: "warn", title: [[problem], now.title[1]], states } };
 }
 
 /** Replaces node0, node1, ... with `names`. */
 export function renamed(timeline, names) {
-  return JSON.parse(names.reduce((text, name, at) => text.replaceAll(`node${at}`, name),
-    JSON.stringify(timeline)));
+  return JSON.parse(
+    names.reduce((text, name, at) => text.replaceAll(`node${at}`, name), JSON.stringify(timeline)),
+  );
 }

@@ -12,7 +12,8 @@ import { button, failure, keyLink, shell } from "./parts.js";
 /** @typedef {import("./api.js").Write} Write */
 /** @typedef {import("../core/dom.js").Child} Child */
 
-const CONFLICT = "The key has changed since you opened it, so nothing was written. Close this " +
+const CONFLICT =
+  "The key has changed since you opened it, so nothing was written. Close this " +
   "dialog to see the new version.";
 
 /**
@@ -33,7 +34,7 @@ export function openForm(title, content, label, submit) {
     confirm.disabled = true;
     problem.replaceChildren();
     try {
-      if (await submit() !== false) dialog.close();
+      if ((await submit()) !== false) dialog.close();
     } catch (error) {
       problem.append(failure(error));
     }
@@ -76,21 +77,28 @@ function parseHex(text) {
 export function signIn() {
   const user = el("input");
   const secret = el("input", { type: "password" });
-  openForm("Sign in to the cluster", [field("User (empty for a token)", user),
-    field("Password or token", secret),
-    muted("This tab keeps the token in memory, and vizor only passes it on.")], "Sign in",
-  async () => {
-    const credentials = JSON.stringify({ user: user.value, password: secret.value });
-    session.token = user.value ? (await call("POST", "login", {}, credentials)).token
-      : secret.value.trim();
-    try {
-      session.user = (await call("GET", "login")).name;
-    } catch (error) {
-      session.token = "";
-      session.user = "";
-      throw error;
-    }
-  });
+  openForm(
+    "Sign in to the cluster",
+    [
+      field("User (empty for a token)", user),
+      field("Password or token", secret),
+      muted("This tab keeps the token in memory, and vizor only passes it on."),
+    ],
+    "Sign in",
+    async () => {
+      const credentials = JSON.stringify({ user: user.value, password: secret.value });
+      session.token = user.value
+        ? (await call("POST", "login", {}, credentials)).token
+        : secret.value.trim();
+      try {
+        session.user = (await call("GET", "login")).name;
+      } catch (error) {
+        session.token = "";
+        session.user = "";
+        throw error;
+      }
+    },
+  );
 }
 
 /** @param {Bytes} prefix */
@@ -118,17 +126,30 @@ export function editKey({ key, revision, value = "", lease }, isSecret) {
   area.value = text ?? value.replace(/[^]/g, (byte) => `${hexOf(byte)} `);
   const editor = field(text === null ? "Value, in hexadecimal" : "Value", area);
   const reveal = button("Show this Secret", () => reveal.replaceWith(editor));
-  openForm("Edit key", [keyLink("key", key), isSecret ? reveal : editor],
-    "Save", () => writeKey({ key, modRevision: revision, lease,
-      value: (text === null ? parseHex : fromText)(area.value) }));
+  openForm("Edit key", [keyLink("key", key), isSecret ? reveal : editor], "Save", () =>
+    writeKey({
+      key,
+      modRevision: revision,
+      lease,
+      value: (text === null ? parseHex : fromText)(area.value),
+    }),
+  );
 }
 
 /** @param {Change} current */
 export function deleteKey({ key, revision }) {
-  openForm("Delete key", [keyLink("key", key),
-    muted("It can be restored until the history is compacted. Delete a Kubernetes object with " +
-      "kubectl: deleting it here bypasses its finalizers, and volumes can be lost.")], "Delete",
-  () => writeKey({ key, modRevision: revision, value: undefined, lease: undefined }));
+  openForm(
+    "Delete key",
+    [
+      keyLink("key", key),
+      muted(
+        "It can be restored until the history is compacted. Delete a Kubernetes object with " +
+          "kubectl: deleting it here bypasses its finalizers, and volumes can be lost.",
+      ),
+    ],
+    "Delete",
+    () => writeKey({ key, modRevision: revision, value: undefined, lease: undefined }),
+  );
 }
 
 /**
@@ -136,19 +157,34 @@ export function deleteKey({ key, revision }) {
  * @param {number} keys
  */
 export function revokeLease(lease, keys) {
-  openForm("Revoke lease", [el("p", {},
-    `This deletes all keys of lease ${leaseText(lease)}, currently ` +
-    `${formatCount(keys)}. Its holder loses its locks, and may not notice at once.`)], "Revoke",
-  () => call("DELETE", `leases/${lease}`));
+  openForm(
+    "Revoke lease",
+    [
+      el(
+        "p",
+        {},
+        `This deletes all keys of lease ${leaseText(lease)}, currently ` +
+          `${formatCount(keys)}. Its holder loses its locks, and may not notice at once.`,
+      ),
+    ],
+    "Revoke",
+    () => call("DELETE", `leases/${lease}`),
+  );
 }
 
 /** @param {string[]} followers */
 export function transferLeadership(followers) {
-  const target = el("select", {},
-    ...followers.map((name) => el("option", { value: name }, sanitize(name))));
-  openForm("Transfer leadership", [field("New leader", target),
-    muted("Writes pause briefly during the transfer.")], "Transfer",
-  () => call("POST", "leader/transfer", { to: fromText(target.value) }));
+  const target = el(
+    "select",
+    {},
+    ...followers.map((name) => el("option", { value: name }, sanitize(name))),
+  );
+  openForm(
+    "Transfer leadership",
+    [field("New leader", target), muted("Writes pause briefly during the transfer.")],
+    "Transfer",
+    () => call("POST", "leader/transfer", { to: fromText(target.value) }),
+  );
 }
 
 /**

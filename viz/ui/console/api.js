@@ -39,12 +39,17 @@ const BYTES_FIELD = /^(key|value|prefix|range_end)(_base64)?$/;
 const UNIT_MS = { s: 1e3, m: 60e3, h: 3600e3, d: 86400e3 };
 
 /** The viewer's state. The cluster token is never stored, so it is gone after a reload. */
-export const session = { token: "", user: "", allowsWrites: false, isStale: false,
+export const session = {
+  token: "",
+  user: "",
+  allowsWrites: false,
+  isStale: false,
   /**
    * The moment of the archive that all reads use; null for a cluster.
    * @type {{generation: string, revision: number, path: string, hasGaps: boolean}|null}
    */
-  moment: null };
+  moment: null,
+};
 
 /** A failed request. `code` is the HTTP API's, or vizor's. */
 export class ApiError extends Error {
@@ -94,13 +99,18 @@ export async function call(method, path, query = {}, body = "", node = "") {
   const parameters = Object.entries({ ...query, at_generation: generation, at_revision: revision })
     .filter(([, value]) => value !== undefined)
     .map(([name, value]) => `${name}=${encodeBytes(String(value))}`);
-  const target = `${path.startsWith("/") ? "" : "/v1/"}${path}${parameters.length > 0 ? "?" : ""}${
-    parameters.join("&")}`;
+  const target = `${path.startsWith("/") ? "" : "/v1/"}${path}${parameters.length > 0 ? "?" : ""}${parameters.join(
+    "&",
+  )}`;
   const token = method === "POST" && path === "login" ? "" : session.token;
   const response = await postJson("api/store", { method, target, body, token, node }).catch(() => {
-    throw new ApiError("no_response", "vizor did not respond" +
-      (method === "GET" || path === "/vizor/describe" ? ""
-        : ", so the change may or may not have been made"));
+    throw new ApiError(
+      "no_response",
+      "vizor did not respond" +
+        (method === "GET" || path === "/vizor/describe"
+          ? ""
+          : ", so the change may or may not have been made"),
+    );
   });
   const result = parseResponse((await response.text()).trim() || "{}");
   if (!response.ok) {
@@ -129,8 +139,11 @@ export function readUsage(prefix, limit, skip) {
 export async function compareAndSwap({ key, modRevision, value, lease }) {
   const body = JSON.stringify({
     if: [{ key_base64: btoa(key), mod_revision: modRevision }],
-    then: [value === undefined ? { delete_base64: btoa(key) }
-      : { put_base64: btoa(key), value_base64: btoa(value), lease }],
+    then: [
+      value === undefined
+        ? { delete_base64: btoa(key) }
+        : { put_base64: btoa(key), value_base64: btoa(value), lease },
+    ],
   }).replace(/"lease":"(\d+)"/g, '"lease":$1');
   return (await call("POST", "txn", {}, body)).succeeded;
 }
@@ -144,8 +157,12 @@ export async function compareAndSwap({ key, modRevision, value, lease }) {
  *   is_being_deleted: boolean}>}
  */
 export function describe(key, value, before) {
-  return call("POST", "/vizor/describe", {},
-    JSON.stringify({ key: btoa(key), value: btoa(value), before: before && btoa(before) }));
+  return call(
+    "POST",
+    "/vizor/describe",
+    {},
+    JSON.stringify({ key: btoa(key), value: btoa(value), before: before && btoa(before) }),
+  );
 }
 
 /**

@@ -19,8 +19,14 @@ const input = el("input", { id: "moment", placeholder: "latest, 26h, 14:05 or a 
 const shown = el("span", { role: "status" });
 const inputError = el("div");
 const spanList = el("div", { class: "spans" });
-const form = el("form", { class: "actions" }, el("label", { for: "moment" }, "Show the keys at"),
-  input, el("button", {}, "Go"), shown);
+const form = el(
+  "form",
+  { class: "actions" },
+  el("label", { for: "moment" }, "Show the keys at"),
+  input,
+  el("button", {}, "Go"),
+  shown,
+);
 form.addEventListener("submit", (event) => {
   event.preventDefault();
   try {
@@ -31,8 +37,14 @@ form.addEventListener("submit", (event) => {
   }
 });
 
-export const archiveBar = el("section", { class: "archive", "aria-label": "archive" },
-  archiveHealth.element, form, inputError, spanList);
+export const archiveBar = el(
+  "section",
+  { class: "archive", "aria-label": "archive" },
+  archiveHealth.element,
+  form,
+  inputError,
+  spanList,
+);
 
 /** @param {string} text */
 function parseChoice(text) {
@@ -57,9 +69,18 @@ export function momentButton(text, moment) {
 function spanLines(span) {
   return [
     span.gap_reason && el("p", { class: "gone" }, "Gap, because ", bdi(span.gap_reason, 500), "."),
-    el("p", { class: "muted" }, "From ", timeCell(span.from), " to ", timeCell(span.to),
-      span.bases === 0 ? ": no base yet"
-        : `: revisions ${span.first_revision} to ${span.last_revision}`)];
+    el(
+      "p",
+      { class: "muted" },
+      "From ",
+      timeCell(span.from),
+      " to ",
+      timeCell(span.to),
+      span.bases === 0
+        ? ": no base yet"
+        : `: revisions ${span.first_revision} to ${span.last_revision}`,
+    ),
+  ];
 }
 
 /** Lists the archive again, and pins the chosen moment for all reads. Throws if there is none. */
@@ -72,12 +93,21 @@ export async function openArchive() {
   shown.replaceChildren();
   const { path, spans, moment, problem } = await call("GET", "/vizor/archive", parseChoice(text));
   const hidden = spans.length - SPANS_SHOWN;
-  spanList.replaceChildren(...el("div", {},
-    hidden > 0 && el("p", { class: "muted" }, `${formatCount(hidden)} older spans`),
-    ...spans.slice(-SPANS_SHOWN).flatMap(spanLines),
-    muted(`Time zone: ${Intl.DateTimeFormat().resolvedOptions().timeZone}`)).childNodes);
+  spanList.replaceChildren(
+    ...el(
+      "div",
+      {},
+      hidden > 0 && el("p", { class: "muted" }, `${formatCount(hidden)} older spans`),
+      ...spans.slice(-SPANS_SHOWN).flatMap(spanLines),
+      muted(`Time zone: ${Intl.DateTimeFormat().resolvedOptions().timeZone}`),
+    ).childNodes,
+  );
   if (!moment) throw new ApiError("not_in_archive", localizeTimes(problem));
   session.moment = { ...moment, path, hasGaps: spans.length > 1 };
-  shown.append(el("b", {}, `Revision ${moment.revision}`), muted(" · "), timeCell(moment.time),
-    moment.caveat && el("small", { class: "gone" }, bdi(localizeTimes(moment.caveat), 500)));
+  shown.append(
+    el("b", {}, `Revision ${moment.revision}`),
+    muted(" · "),
+    timeCell(moment.time),
+    moment.caveat && el("small", { class: "gone" }, bdi(localizeTimes(moment.caveat), 500)),
+  );
 }

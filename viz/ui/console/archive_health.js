@@ -41,7 +41,8 @@ function reportLines({ problems, warnings, is_restorable: isRestorable }) {
   return [
     ...(isRestorable ? [] : [callout("bad", el("b", {}, "The latest moment cannot be restored."))]),
     ...problems.map((clause) => callout("bad", "Problem: ", line(clause))),
-    ...warnings.map((clause) => callout("warn", "Warning: ", line(clause)))];
+    ...warnings.map((clause) => callout("warn", "Warning: ", line(clause))),
+  ];
 }
 
 class ArchiveHealth {
@@ -55,7 +56,7 @@ class ArchiveHealth {
   async check() {
     this.checkAt = Date.now() + POLL_MS;
     if (this.#isChecking) {
-      this.verdict = UNKNOWN;  // The archive's disk may hang.
+      this.verdict = UNKNOWN; // The archive's disk may hang.
       return false;
     }
     this.#isChecking = true;

@@ -21,8 +21,9 @@ export function fromText(text) {
 export function toText(bytes) {
   if (!/[^\0-\x7f]/.test(bytes)) return bytes;
   try {
-    return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true })
-      .decode(Uint8Array.from(bytes, (byte) => byte.charCodeAt(0)));
+    return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(
+      Uint8Array.from(bytes, (byte) => byte.charCodeAt(0)),
+    );
   } catch {
     return null;
   }
@@ -64,8 +65,12 @@ export function encodeBytes(bytes) {
  */
 export function fragmentField(hash, name) {
   const field = hash.split("&").find((part) => part.startsWith(`${name}=`));
-  return field && fromText(field.slice(name.length + 1))
-    .replace(/%([0-9a-f]{2})/gi, (_, hex) => String.fromCharCode(parseInt(hex, 16)));
+  return (
+    field &&
+    fromText(field.slice(name.length + 1)).replace(/%([0-9a-f]{2})/gi, (_, hex) =>
+      String.fromCharCode(parseInt(hex, 16)),
+    )
+  );
 }
 
 /** @param {string} lease A decimal ID, which is returned as etcdctl shows it. */

@@ -51,11 +51,20 @@ function heaviest(rows, nameOf) {
  */
 function loadCells(load, [first = load]) {
   const { requests, bytes, time_us: time, watches, watch_lag: lag, watch_stall_us: stall } = load;
-  return [meter([["m0", weightOf(load)]], weightOf(first)), formatCount(requests),
-    formatSize(bytes), formatDuration(time),
-    el("span", {}, formatCount(watches), lag > 0 && el("small", {}, `${formatCount(lag)} behind`),
-      stall > 1e6 && el("small", { class: "level-warn" }, `unread for ${formatDuration(stall)}`)),
-    formatCount(load["leases"])];
+  return [
+    meter([["m0", weightOf(load)]], weightOf(first)),
+    formatCount(requests),
+    formatSize(bytes),
+    formatDuration(time),
+    el(
+      "span",
+      {},
+      formatCount(watches),
+      lag > 0 && el("small", {}, `${formatCount(lag)} behind`),
+      stall > 1e6 && el("small", { class: "level-warn" }, `unread for ${formatDuration(stall)}`),
+    ),
+    formatCount(load["leases"]),
+  ];
 }
 
 /** @param {Row} request */
@@ -64,49 +73,92 @@ function slowRequestCells(request) {
   const times = STAGES.map((stage) => request[`${stage}_us`]);
   const longest = Math.max(...times);
   return [
-    el("span", {}, key !== "" && keyLink(end ? "prefix" : "key", key === "\0" ? "" : key),
-      el("small", {}, bdi(request["method"]))),
+    el(
+      "span",
+      {},
+      key !== "" && keyLink(end ? "prefix" : "key", key === "\0" ? "" : key),
+      el("small", {}, bdi(request["method"])),
+    ),
     authorCell(request),
     el("span", {}, timeCell(request["time"]), el("small", {}, bdi(request["member"]))),
-    el("span", { title: STAGES.map((name, i) => `${name} ${formatDuration(times[i])}`).join(", ") },
-      meter(times.map((time, i) => [`m${i}`, time]), took),
-      el("small", {}, `${formatDuration(longest)} in ${STAGES[times.indexOf(longest)]}`)),
-    formatDuration(took)];
+    el(
+      "span",
+      { title: STAGES.map((name, i) => `${name} ${formatDuration(times[i])}`).join(", ") },
+      meter(
+        times.map((time, i) => [`m${i}`, time]),
+        took,
+      ),
+      el("small", {}, `${formatDuration(longest)} in ${STAGES[times.indexOf(longest)]}`),
+    ),
+    formatDuration(took),
+  ];
 }
 
 /** @param {Row} error */
 function errorCells(error) {
-  return [authorCell(error),
+  return [
+    authorCell(error),
     el("span", { class: "error-code" }, bdi(error["code"]), el("small", {}, bdi(error["member"]))),
     el("span", {}, bdi(error["message"]), el("small", {}, bdi(error["request"]))),
-    formatCount(error["count"])];
+    formatCount(error["count"]),
+  ];
 }
 
 export async function clientsView() {
   /** @type {[string, Row][]} */
   const members = Object.entries((await call("GET", "top")).members);
   /** @type {(name: string) => Row[]} */
-  const rowsOf = (name) => members.flatMap(([member, top]) =>
-    (top[name] ?? []).map((/** @type {Row} */ row) => ({ ...row, member })));
-  const clients = heaviest(rowsOf("clients"),
-    ({ user, address, user_agent: agent }) => JSON.stringify([user, address, agent]));
+  const rowsOf = (name) =>
+    members.flatMap(([member, top]) =>
+      (top[name] ?? []).map((/** @type {Row} */ row) => ({ ...row, member })),
+    );
+  const clients = heaviest(rowsOf("clients"), ({ user, address, user_agent: agent }) =>
+    JSON.stringify([user, address, agent]),
+  );
   const prefixes = heaviest(rowsOf("prefixes"), ({ prefix }) => prefix);
   const errors = rowsOf("errors").sort((a, b) => b["count"] - a["count"]);
   const slow = rowsOf("slow_requests").sort((a, b) => b["time"].localeCompare(a["time"]));
   return [
-    section("Errors", "last minute",
-      table(["Client", "Code", "Latest", "#Errors"],
-        errors.slice(0, ROWS_SHOWN).map(errorCells), "No request has failed.")),
-    section("Heaviest clients",
+    section(
+      "Errors",
+      "last minute",
+      table(
+        ["Client", "Code", "Latest", "#Errors"],
+        errors.slice(0, ROWS_SHOWN).map(errorCells),
+        "No request has failed.",
+      ),
+    ),
+    section(
+      "Heaviest clients",
       `last minute on ${sanitize(members.map(([name]) => name).join(", "))}`,
-      table(["Client", "Main prefix", ...LOAD_TITLES], clients.map((load) => [authorCell(load),
-        load["prefix"] === undefined ? muted("–") : keyLink("prefix", load["prefix"]),
-        ...loadCells(load, clients)]), "No client has sent a request.")),
-    section("Heaviest prefixes", "last minute",
-      table(["Prefix", ...LOAD_TITLES], prefixes.map((load) =>
-        [keyLink("prefix", load["prefix"]), ...loadCells(load, prefixes)]), "No key was used.")),
-    section("Slow requests", "the latest",
+      table(
+        ["Client", "Main prefix", ...LOAD_TITLES],
+        clients.map((load) => [
+          authorCell(load),
+          load["prefix"] === undefined ? muted("–") : keyLink("prefix", load["prefix"]),
+          ...loadCells(load, clients),
+        ]),
+        "No client has sent a request.",
+      ),
+    ),
+    section(
+      "Heaviest prefixes",
+      "last minute",
+      table(
+        ["Prefix", ...LOAD_TITLES],
+        prefixes.map((load) => [keyLink("prefix", load["prefix"]), ...loadCells(load, prefixes)]),
+        "No key was used.",
+      ),
+    ),
+    section(
+      "Slow requests",
+      "the latest",
       slow.length > 0 && legend(STAGES.map((stage, i) => [`m${i}`, stage])),
-      table(["Request", "Client", "Time", "Stages", "#Took"],
-        slow.slice(0, 2 * ROWS_SHOWN).map(slowRequestCells), "No request has been slow."))];
+      table(
+        ["Request", "Client", "Time", "Stages", "#Took"],
+        slow.slice(0, 2 * ROWS_SHOWN).map(slowRequestCells),
+        "No request has been slow.",
+      ),
+    ),
+  ];
 }

@@ -8,7 +8,15 @@ import { ApiError, call, describe, session } from "./api.js";
 import { momentButton } from "./archive.js";
 import { fragmentField, keyText, leaseText, parseKey } from "./bytes.js";
 import {
-  authorCell, breadcrumbs, button, changeTime, fill, keyLink, section, table, valueBox,
+  authorCell,
+  breadcrumbs,
+  button,
+  changeTime,
+  fill,
+  keyLink,
+  section,
+  table,
+  valueBox,
 } from "./parts.js";
 import { revertButton } from "./revert.js";
 import { KeyTree } from "./tree.js";
@@ -77,17 +85,41 @@ function versionItem(change, index, changes) {
   let label = "changed";
   if (type === "delete") label = "deleted";
   else if (version === 1) label = "created";
-  const item = el("details", {}, el("summary", {}, el("span", { class: `tag ${label}` }, label),
-    changeTime(change), authorCell(change), muted(`revision ${change.revision}`)));
-  item.addEventListener("toggle", () => {
-    const restored = type === "put" ? index : index + 1;
-    item.append(el("div", {},
-      type === "put" ? valueBox(key, value, previous?.value)
-        : previous && valueBox(key, previous.value ?? ""),
-      changes[restored] && (restored > 0 || session.moment) &&
-        revertButton(type === "put" ? "Restore this version" : "Restore the deleted version",
-          { operand: key, exact: true }, lastMomentOf(changes, restored))));
-  }, { once: true });
+  const item = el(
+    "details",
+    {},
+    el(
+      "summary",
+      {},
+      el("span", { class: `tag ${label}` }, label),
+      changeTime(change),
+      authorCell(change),
+      muted(`revision ${change.revision}`),
+    ),
+  );
+  item.addEventListener(
+    "toggle",
+    () => {
+      const restored = type === "put" ? index : index + 1;
+      item.append(
+        el(
+          "div",
+          {},
+          type === "put"
+            ? valueBox(key, value, previous?.value)
+            : previous && valueBox(key, previous.value ?? ""),
+          changes[restored] &&
+            (restored > 0 || session.moment) &&
+            revertButton(
+              type === "put" ? "Restore this version" : "Restore the deleted version",
+              { operand: key, exact: true },
+              lastMomentOf(changes, restored),
+            ),
+        ),
+      );
+    },
+    { once: true },
+  );
   return item;
 }
 
@@ -102,8 +134,10 @@ async function restoreButtons(key, changes) {
     if (type === "delete" || (await describe(key, value)).is_being_deleted) continue;
     const target = lastMomentOf(changes, index);
     const [, root = "", namespace] = /^(.*\/)namespaces\/([^/]+)$/.exec(key) ?? [];
-    return [revertButton("Restore", { operand: key, exact: true }, target),
-      namespace && revertButton("Restore with its objects", { operand: root, namespace }, target)];
+    return [
+      revertButton("Restore", { operand: key, exact: true }, target),
+      namespace && revertButton("Restore with its objects", { operand: root, namespace }, target),
+    ];
   }
   return [];
 }
@@ -111,8 +145,12 @@ async function restoreButtons(key, changes) {
 /** @param {string} lease */
 async function describeLease(lease) {
   const status = await call("GET", `leases/${lease}`).catch(() => null);
-  return el("p", {}, `Lease ${leaseText(lease)}`, status && muted(` · expires in ${
-    formatDuration(status.left_ms * 1000)} unless it is renewed`));
+  return el(
+    "p",
+    {},
+    `Lease ${leaseText(lease)}`,
+    status && muted(` · expires in ${formatDuration(status.left_ms * 1000)} unless it is renewed`),
+  );
 }
 
 /** @param {Bytes} key */
@@ -126,23 +164,42 @@ async function keyDetails(key) {
   const list = el("div", { class: "versions" });
   const drawVersions = async () => [
     ...changes.map(versionItem),
-    reader.next && button("Show older versions", () => void fill(list, async () => {
-      changes.push(...await reader.read());
-      return drawVersions();
-    }))];
+    reader.next &&
+      button(
+        "Show older versions",
+        () =>
+          void fill(list, async () => {
+            changes.push(...(await reader.read()));
+            return drawVersions();
+          }),
+      ),
+  ];
   await fill(list, drawVersions);
   const lastPut = changes.find(({ type }) => type === "put");
   const edit = async () => editKey(latest, (await describe(key, latest.value ?? "")).is_secret);
   return [
-    el("div", { class: "actions" }, ...(latest.type === "put"
-      ? [writeButton("Edit", edit), writeButton("Delete", () => deleteKey(latest))]
-      : [el("p", { class: "gone" }, "Deleted at ", changeTime(latest),
-        latest.address !== undefined && " by ", latest.lease_expired && ": ",
-        (latest.address !== undefined || latest.lease_expired) && authorCell(latest)),
-      ...await restoreButtons(key, changes)])),
-    latest.lease && await describeLease(latest.lease),
+    el(
+      "div",
+      { class: "actions" },
+      ...(latest.type === "put"
+        ? [writeButton("Edit", edit), writeButton("Delete", () => deleteKey(latest))]
+        : [
+            el(
+              "p",
+              { class: "gone" },
+              "Deleted at ",
+              changeTime(latest),
+              latest.address !== undefined && " by ",
+              latest.lease_expired && ": ",
+              (latest.address !== undefined || latest.lease_expired) && authorCell(latest),
+            ),
+            ...(await restoreButtons(key, changes)),
+          ]),
+    ),
+    latest.lease && (await describeLease(latest.lease)),
     lastPut && valueBox(key, lastPut.value ?? ""),
-    section("Versions", "newest first; open one to see what changed", list)];
+    section("Versions", "newest first; open one to see what changed", list),
+  ];
 }
 
 export class KeysView {
@@ -153,8 +210,12 @@ export class KeysView {
     this.deletionsOnly = el("input", { type: "checkbox" });
     this.changes = el("div");
     this.details = el("div", { class: "details-pane" });
-    this.element = el("div", { class: "keys" },
-      el("section", { "aria-label": "all keys" }, this.root, this.tree.element), this.details);
+    this.element = el(
+      "div",
+      { class: "keys" },
+      el("section", { "aria-label": "all keys" }, this.root, this.tree.element),
+      this.details,
+    );
     /** @type {Bytes} */
     this.prefix = "";
     onTyped(this.root, () => {
@@ -179,20 +240,37 @@ export class KeysView {
     if (key) return void fill(content, () => keyDetails(key));
     this.prefix = path;
     content.append(
-      el("div", { class: "actions" }, writeButton("New key", () => createKey(path)),
-        revertButton("Revert…", { operand: path }, null)),
-      section("Recent changes",
+      el(
+        "div",
+        { class: "actions" },
+        writeButton("New key", () => createKey(path)),
+        revertButton("Revert…", { operand: path }, null),
+      ),
+      section(
+        "Recent changes",
         session.moment ? "up to the chosen moment" : "until the history is compacted",
-        el("div", { class: "actions" }, this.search,
-          el("label", {}, this.deletionsOnly, "Only deleted keys")), this.changes));
+        el(
+          "div",
+          { class: "actions" },
+          this.search,
+          el("label", {}, this.deletionsOnly, "Only deleted keys"),
+        ),
+        this.changes,
+      ),
+    );
     this.#showChanges();
   }
 
   #showChanges() {
     const { prefix } = this;
     const text = this.search.value.toLowerCase();
-    const reader = new ChangeReader({ prefix, keys: "", limit: text ? CHANGES_PAGE : CHANGES_SHOWN,
-      timeout: "30s", ...(this.deletionsOnly.checked && { deletes: "" }) });
+    const reader = new ChangeReader({
+      prefix,
+      keys: "",
+      limit: text ? CHANGES_PAGE : CHANGES_SHOWN,
+      timeout: "30s",
+      ...(this.deletionsOnly.checked && { deletes: "" }),
+    });
     /** @type {Change[]} */
     const found = [];
     let [wanted, searched] = [0, 0];
@@ -205,20 +283,39 @@ export class KeysView {
         found.push(...page.filter(({ key }) => keyText(key).toLowerCase().includes(text)));
       }
       const start = prefix.lastIndexOf("/") + 1;
-      const rows = found.slice(0, wanted).map((change) => [
-        el("span", {}, change.type === "delete" && el("span", { class: "tag deleted" }, "deleted"),
-          keyLink("key", change.key, change.key.slice(start) || change.key)),
-        changeTime(change), authorCell(change),
-        session.moment ? momentButton(`Before ${change.revision}`, String(change.revision - 1))
-          : revertButton(`Before ${change.revision}`, { operand: prefix },
-            { revision: change.revision - 1 }) ?? change.revision]);
+      const rows = found
+        .slice(0, wanted)
+        .map((change) => [
+          el(
+            "span",
+            {},
+            change.type === "delete" && el("span", { class: "tag deleted" }, "deleted"),
+            keyLink("key", change.key, change.key.slice(start) || change.key),
+          ),
+          changeTime(change),
+          authorCell(change),
+          session.moment
+            ? momentButton(`Before ${change.revision}`, String(change.revision - 1))
+            : (revertButton(
+                `Before ${change.revision}`,
+                { operand: prefix },
+                { revision: change.revision - 1 },
+              ) ?? change.revision),
+        ]);
       let last = "#Revision";
       if (session.moment) last = "#Show the keys";
       else if (session.allowsWrites) last = "#Revert prefix to";
-      return [table(["Key", "Time", "Author", last], rows, searched === 0
-        ? "The history has no such changes." : `None of ${formatCount(searched)} changes matches.`),
-      (reader.next || found.length > wanted) &&
-        button("Show older changes", () => void fill(this.changes, showMore))];
+      return [
+        table(
+          ["Key", "Time", "Author", last],
+          rows,
+          searched === 0
+            ? "The history has no such changes."
+            : `None of ${formatCount(searched)} changes matches.`,
+        ),
+        (reader.next || found.length > wanted) &&
+          button("Show older changes", () => void fill(this.changes, showMore)),
+      ];
     };
     this.changes.replaceChildren();
     void fill(this.changes, showMore).then((error) => {

@@ -40,8 +40,9 @@ export function lockPrefixOf(key, lease) {
 async function lockRows(prefix) {
   const { keys, more } = await call("GET", "kv", { prefix, limit: QUEUE_MAX });
   /** @type {{key: Bytes, value: Bytes, lease?: string, create_revision: number}[]} */
-  const queue = keys.sort((/** @type {any} */ a, /** @type {any} */ b) =>
-    a.create_revision - b.create_revision);
+  const queue = keys.sort(
+    (/** @type {any} */ a, /** @type {any} */ b) => a.create_revision - b.create_revision,
+  );
   const rows = [];
   for (const [position, { key, value, lease }] of queue.slice(0, WAITERS_SHOWN + 1).entries()) {
     const [change = {}] = (await call("GET", "history", { key, limit: 1, keys: "" })).changes;
@@ -50,10 +51,13 @@ async function lockRows(prefix) {
     if (more) place = "in the queue";
     else if (position === 0) place = "holder";
     else if (isLast) place += ` of ${queue.length - 1}`;
-    rows.push([keyLink("key", key, prefix.slice(0, -1)),
+    rows.push([
+      keyLink("key", key, prefix.slice(0, -1)),
       el("span", { class: position === 0 && !more ? "tag holder" : "tag" }, place),
       el("span", {}, authorCell(change), value && el("small", {}, bdi(keyText(value), 80))),
-      timeCell(change.time), el("code", {}, lease && leaseText(lease))]);
+      timeCell(change.time),
+      el("code", {}, lease && leaseText(lease)),
+    ]);
   }
   return rows;
 }
@@ -64,8 +68,8 @@ async function lockRows(prefix) {
  * @returns {Promise<Bytes[]>}
  */
 async function keysOf({ lease, keys }) {
-  const listed = keys > 0 && keys <= LEASE_KEYS_MAX &&
-    await call("GET", `leases/${lease}`).catch(() => null);
+  const listed =
+    keys > 0 && keys <= LEASE_KEYS_MAX && (await call("GET", `leases/${lease}`).catch(() => null));
   return listed ? listed.keys.map((/** @type {{key: Bytes}} */ { key }) => key) : [];
 }
 
@@ -78,7 +82,7 @@ export async function leasesView() {
   /** @type {Bytes[][]} */
   const keyLists = [];
   for (let i = 0; i < searched.length; i += CONCURRENT_REQUESTS) {
-    keyLists.push(...await Promise.all(searched.slice(i, i + CONCURRENT_REQUESTS).map(keysOf)));
+    keyLists.push(...(await Promise.all(searched.slice(i, i + CONCURRENT_REQUESTS).map(keysOf))));
   }
   const rows = [];
   const prefixes = new Set([""]);
@@ -87,28 +91,49 @@ export async function leasesView() {
     keys.forEach((key) => prefixes.add(lockPrefixOf(key, lease)));
     if (i >= shownLeases) continue;
     const rest = count - Math.min(keys.length, KEYS_SHOWN);
-    rows.push([el("code", {}, leaseText(lease)),
-      el("div", { class: "lines" }, ...keys.slice(0, KEYS_SHOWN).map((key) => keyLink("key", key)),
+    rows.push([
+      el("code", {}, leaseText(lease)),
+      el(
+        "div",
+        { class: "lines" },
+        ...keys.slice(0, KEYS_SHOWN).map((key) => keyLink("key", key)),
         (rest > 0 || count === 0) &&
-          muted(`${formatCount(rest)}${keys.length ? " more" : " keys"}`)),
-      formatDuration(ttl * 1000), el("span", { class: "actions" }, formatDuration(left * 1000),
-        writeButton("Revoke", () => revokeLease(lease, count)))]);
+          muted(`${formatCount(rest)}${keys.length ? " more" : " keys"}`),
+      ),
+      formatDuration(ttl * 1000),
+      el(
+        "span",
+        { class: "actions" },
+        formatDuration(left * 1000),
+        writeButton("Revoke", () => revokeLease(lease, count)),
+      ),
+    ]);
   }
   const locks = [];
   for (const prefix of [...prefixes].sort().slice(1)) {
-    locks.push(...await lockRows(prefix).catch(() => []));
+    locks.push(...(await lockRows(prefix).catch(() => [])));
   }
   const isPartial = (all[searched.length]?.keys ?? 0) > 0;
   const empty = all.filter(({ keys }) => keys === 0).length;
   return [
-    section("Locks and elections",
+    section(
+      "Locks and elections",
       isPartial && `of the ${formatCount(searched.length)} leases with the shortest TTLs`,
-      table(["Name", "Place", "Client", "Since", "Lease"], locks,
-        isPartial ? "These leases hold no lock." : "No lock is held.")),
-    section("Leases", `${formatCount(all.length)}, of which ${formatCount(empty)} without keys`,
+      table(
+        ["Name", "Place", "Client", "Since", "Lease"],
+        locks,
+        isPartial ? "These leases hold no lock." : "No lock is held.",
+      ),
+    ),
+    section(
+      "Leases",
+      `${formatCount(all.length)}, of which ${formatCount(empty)} without keys`,
       table(["Lease", "Keys", "#TTL", "#Remaining"], rows, "There are no leases."),
-      all.length > shownLeases && button("Show more", () => {
-        shownLeases += PAGE;
-        shell.refresh();
-      }))];
+      all.length > shownLeases &&
+        button("Show more", () => {
+          shownLeases += PAGE;
+          shell.refresh();
+        }),
+    ),
+  ];
 }

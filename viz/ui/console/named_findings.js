@@ -42,10 +42,12 @@ class Answers {
       /** @type {Finding[]} */
       const current = (await call("GET", "/vizor/findings")).findings;
       // A finding that ends keeps its names, which the members no longer report.
-      this.named = new Map(findings.map((finding) => {
-        const match = finding.ongoing && current.find((other) => isSameProblem(finding, other));
-        return [keyOf(finding), match || this.named.get(keyOf(finding))];
-      }));
+      this.named = new Map(
+        findings.map((finding) => {
+          const match = finding.ongoing && current.find((other) => isSameProblem(finding, other));
+          return [keyOf(finding), match || this.named.get(keyOf(finding))];
+        }),
+      );
     } catch (error) {
       if (/** @type {import("./api.js").ApiError} */ (error).isDenial) return;
     }

@@ -18,8 +18,8 @@ const ERROR_TITLES = {
   compacted: "The history no longer reaches that far back",
   link_required: "Open the link that vizor printed at startup",
   forbidden: "You do not have the permission for this",
-  certificate_required: "The cluster requires a client certificate. " +
-    "Open the link that vizor printed at startup",
+  certificate_required:
+    "The cluster requires a client certificate. " + "Open the link that vizor printed at startup",
 };
 
 /** Actions of the whole console, which console.js provides. */
@@ -71,10 +71,16 @@ export function keyLink(kind, target, shown = target, view = "keys") {
  */
 export function breadcrumbs(path, view) {
   const parts = path.match(/[^][^/]*\/?/g) ?? [];
-  return el("h2", { class: "path" },
+  return el(
+    "h2",
+    { class: "path" },
     parts.length === 0 ? "All keys" : keyLink("prefix", "", "All keys", view),
-    ...parts.map((part, i) => (i === parts.length - 1 ? bdi(keyText(part))
-      : keyLink("prefix", parts.slice(0, i + 1).join(""), part, view))));
+    ...parts.map((part, i) =>
+      i === parts.length - 1
+        ? bdi(keyText(part))
+        : keyLink("prefix", parts.slice(0, i + 1).join(""), part, view),
+    ),
+  );
 }
 
 /**
@@ -84,7 +90,7 @@ export function breadcrumbs(path, view) {
  */
 export function isFolder(segment, parent) {
   const length = segment.length - parent.length;
-  return (length > 1 && segment.endsWith("/")) || length === 256;  // Members cut long segments.
+  return (length > 1 && segment.endsWith("/")) || length === 256; // Members cut long segments.
 }
 
 /**
@@ -95,13 +101,30 @@ export function isFolder(segment, parent) {
  */
 export function table(titles, rows, empty) {
   if (rows.length === 0) return el("p", { class: "muted none" }, empty);
-  const columns = titles.map((title) =>
-    ({ "data-title": title.replace("#", ""), class: title.startsWith("#") && "number" }));
-  return el("table", {},
-    el("thead", {}, el("tr", {}, ...columns.map((column) =>
-      el("th", { scope: "col", class: column.class }, column["data-title"])))),
-    el("tbody", {}, ...rows.map((cells) =>
-      el("tr", {}, ...cells.map((cell, i) => el("td", columns[i], cell))))));
+  const columns = titles.map((title) => ({
+    "data-title": title.replace("#", ""),
+    class: title.startsWith("#") && "number",
+  }));
+  return el(
+    "table",
+    {},
+    el(
+      "thead",
+      {},
+      el(
+        "tr",
+        {},
+        ...columns.map((column) =>
+          el("th", { scope: "col", class: column.class }, column["data-title"]),
+        ),
+      ),
+    ),
+    el(
+      "tbody",
+      {},
+      ...rows.map((cells) => el("tr", {}, ...cells.map((cell, i) => el("td", columns[i], cell)))),
+    ),
+  );
 }
 
 /**
@@ -119,22 +142,30 @@ export function section(title, note, ...content) {
  * @param {number} full The size that fills the bar.
  */
 export function meter(parts, full) {
-  return el("span", { class: "meter", "aria-hidden": "true" }, ...parts.map(([name, size]) => {
-    const part = el("i", { class: name });
-    part.style.width = `${(100 * size) / (full || 1)}%`;
-    return part;
-  }));
+  return el(
+    "span",
+    { class: "meter", "aria-hidden": "true" },
+    ...parts.map(([name, size]) => {
+      const part = el("i", { class: name });
+      part.style.width = `${(100 * size) / (full || 1)}%`;
+      return part;
+    }),
+  );
 }
 
 /** @param {[className: string, text: Child][]} entries */
 export function legend(entries) {
-  return el("p", { class: "swatches" },
-    ...entries.map(([name, text]) => el("span", {}, el("i", { class: name }), text)));
+  return el(
+    "p",
+    { class: "swatches" },
+    ...entries.map(([name, text]) => el("span", {}, el("i", { class: name }), text)),
+  );
 }
 
 /** @param {string|undefined} time In RFC 3339. */
 export function timeCell(time) {
-  return time ? el("time", { title: time }, dayTime(Date.parse(time) * 1000, Date.now() * 1000))
+  return time
+    ? el("time", { title: time }, dayTime(Date.parse(time) * 1000, Date.now() * 1000))
     : muted("earlier");
 }
 
@@ -146,8 +177,14 @@ export function changeTime({ time, not_before: earliest }) {
 /** @param {{user?: string, address?: string, user_agent?: string, lease_expired?: boolean}} who */
 export function authorCell({ user, address, user_agent: agent, lease_expired: expired }) {
   if (address === undefined) return muted(expired ? "lease expired" : "–");
-  return el("span", {}, user && el("b", {}, bdi(user)), user && " at ", bdi(address),
-    agent && el("small", {}, bdi(agent)));
+  return el(
+    "span",
+    {},
+    user && el("b", {}, bdi(user)),
+    user && " at ",
+    bdi(address),
+    agent && el("small", {}, bdi(agent)),
+  );
 }
 
 /**
@@ -155,9 +192,16 @@ export function authorCell({ user, address, user_agent: agent, lease_expired: ex
  * @param {boolean} isDiff
  */
 function lineBox({ lines, omitted_lines: omitted }, isDiff) {
-  const shown = lines.map((line) => el("div",
-    { class: isDiff && { "+": "added", "-": "removed" }[line.charAt(0)] },
-    line.split("\t").map((part) => sanitize(part, LINE_CHARS_MAX)).join("\t") || " "));
+  const shown = lines.map((line) =>
+    el(
+      "div",
+      { class: isDiff && { "+": "added", "-": "removed" }[line.charAt(0)] },
+      line
+        .split("\t")
+        .map((part) => sanitize(part, LINE_CHARS_MAX))
+        .join("\t") || " ",
+    ),
+  );
   return el("pre", { tabindex: 0 }, ...shown, omitted > 0 && muted(`… ${omitted} more lines`));
 }
 
@@ -174,12 +218,18 @@ export function valueBox(key, value, before) {
     const shown = await describe(key, value, before);
     const content = () => {
       if (shown.lines.length > 0) return lineBox(shown, isDiff);
-      return el("p", { class: "muted" }, before === value ? "The value is the same."
-        : "The values differ only in bytes that are not shown.");
+      return el(
+        "p",
+        { class: "muted" },
+        before === value
+          ? "The value is the same."
+          : "The values differ only in bytes that are not shown.",
+      );
     };
     const reveal = button("Show this Secret", () => reveal.replaceWith(content()));
-    const title = !isDiff && el("p", {}, el("b", {}, bdi(shown.title)),
-      muted(` · ${formatSize(value.length)}`));
+    const title =
+      !isDiff &&
+      el("p", {}, el("b", {}, bdi(shown.title)), muted(` · ${formatSize(value.length)}`));
     if (shown.is_secret) return [title, reveal];
     if (value === "" && !isDiff) return [title];
     return [title, content()];
@@ -205,10 +255,13 @@ export function callout(level, ...content) {
 export function failure(error) {
   const code = error instanceof ApiError ? error.code : "";
   const message = error instanceof Error ? error.message : String(error);
-  return el("div", { class: "failure", role: "alert" },
+  return el(
+    "div",
+    { class: "failure", role: "alert" },
     code in ERROR_TITLES && el("b", {}, `${ERROR_TITLES[code]}.`),
     el("p", {}, el("bdi", {}, sanitizeBlock(message, 1000))),
-    (code === "unauthenticated" || code === "forbidden") && button("Sign in", shell.signIn));
+    (code === "unauthenticated" || code === "forbidden") && button("Sign in", shell.signIn),
+  );
 }
 
 /** The latest call of fill() for each container. @type {WeakMap<Element, unknown>} */

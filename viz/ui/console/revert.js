@@ -23,7 +23,8 @@ import { button, callout, fill, keyLink, scrollList } from "./parts.js";
 const CHOICES = {
   "-deleted": "Only bring back deleted keys",
   "-leased": "Also revert keys with a lease, which can give a lock two holders",
-  "-destructive": "Also overwrite and delete live Kubernetes objects. This bypasses their " +
+  "-destructive":
+    "Also overwrite and delete live Kubernetes objects. This bypasses their " +
     "finalizers, and volumes can be lost",
 };
 
@@ -37,8 +38,13 @@ function checkbox(flag) {
 /** @param {Scope} scope */
 function scopeTitle({ operand, exact, namespace }) {
   if (!namespace) return keyLink(exact ? "key" : "prefix", operand);
-  return el("p", {}, "The namespace ", el("b", {}, bdi(keyText(namespace))),
-    " and all objects in it");
+  return el(
+    "p",
+    {},
+    "The namespace ",
+    el("b", {}, bdi(keyText(namespace))),
+    " and all objects in it",
+  );
 }
 
 /**
@@ -46,7 +52,8 @@ function scopeTitle({ operand, exact, namespace }) {
  * @param {Bytes} bytes
  */
 function quote(bytes) {
-  return /^[\w@%+=:,./-]+$/.test(bytes) ? bytes
+  return /^[\w@%+=:,./-]+$/.test(bytes)
+    ? bytes
     : `$'${bytes.replace(/[^ -~]|['\\!]/g, (byte) => `\\x${hexOf(byte)}`)}'`;
 }
 
@@ -59,30 +66,66 @@ function showCommand(scope, { revision, generation }) {
   const deleted = checkbox("-deleted");
   const destructive = checkbox("-destructive");
   const command = el("pre", { tabindex: 0 });
-  const draw = () => command.replaceChildren(el("div", {}, ...["graftd client revert -from",
-    quote(hasGaps ? `${path}/${generation ?? current}` : path), `-to ${revision}`,
-    scope.exact && "-exact", deleted.box.checked && "-deleted",
-    destructive.box.checked && "-destructive",
-    scope.namespace && `-namespace=${quote(scope.namespace)}`,
-    scope.operand.startsWith("-") && "--", quote(scope.operand)].filter(Boolean)
-    .flatMap((word, i) => [i > 0 && " ", el("span", { class: "argument" }, word)])));
+  const draw = () =>
+    command.replaceChildren(
+      el(
+        "div",
+        {},
+        ...[
+          "graftd client revert -from",
+          quote(hasGaps ? `${path}/${generation ?? current}` : path),
+          `-to ${revision}`,
+          scope.exact && "-exact",
+          deleted.box.checked && "-deleted",
+          destructive.box.checked && "-destructive",
+          scope.namespace && `-namespace=${quote(scope.namespace)}`,
+          scope.operand.startsWith("-") && "--",
+          quote(scope.operand),
+        ]
+          .filter(Boolean)
+          .flatMap((word, i) => [i > 0 && " ", el("span", { class: "argument" }, word)]),
+      ),
+    );
   deleted.box.addEventListener("change", draw);
   destructive.box.addEventListener("change", draw);
   draw();
-  const confirm = openForm(`Revert to revision ${revision}`, [scopeTitle(scope),
-    ...(scope.exact ? [] : [deleted.label, destructive.label]),
-    el("div", { class: "value" }, command),
-    muted("Run this with the cluster's connection flags, or with etcdctl's variables. It shows " +
-      "what would change, and asks first.")], "Copy the command",
-  () => copyText(command.textContent ?? "", confirm).then(() => false));
+  const confirm = openForm(
+    `Revert to revision ${revision}`,
+    [
+      scopeTitle(scope),
+      ...(scope.exact ? [] : [deleted.label, destructive.label]),
+      el("div", { class: "value" }, command),
+      muted(
+        "Run this with the cluster's connection flags, or with etcdctl's variables. It shows " +
+          "what would change, and asks first.",
+      ),
+    ],
+    "Copy the command",
+    () => copyText(command.textContent ?? "", confirm).then(() => false),
+  );
 }
 
 /** @param {{rows: {action: string, key: Bytes, reason: string}[]}} result */
 function stepList({ rows }, total = rows.length) {
-  return rows.length > 0 && scrollList(el("ul", {}, ...rows.map(({ action, key, reason }) =>
-    el("li", {}, el("span", { class: `tag ${action}` }, action), el("code", {}, bdi(keyText(key))),
-      reason && muted(bdi(`: ${reason}`)))),
-  total > rows.length && el("li", {}, `… ${formatCount(total - rows.length)} more`)));
+  return (
+    rows.length > 0 &&
+    scrollList(
+      el(
+        "ul",
+        {},
+        ...rows.map(({ action, key, reason }) =>
+          el(
+            "li",
+            {},
+            el("span", { class: `tag ${action}` }, action),
+            el("code", {}, bdi(keyText(key))),
+            reason && muted(bdi(`: ${reason}`)),
+          ),
+        ),
+        total > rows.length && el("li", {}, `… ${formatCount(total - rows.length)} more`),
+      ),
+    )
+  );
 }
 
 /** @param {string} note */
@@ -97,7 +140,8 @@ function noteBox(note) {
  */
 async function findRevision({ operand }, text) {
   const { revision, time } = parseMoment(text);
-  const found = revision ??
+  const found =
+    revision ??
     (await call("GET", "kv", { prefix: operand, limit: 1, keys: "", at: time })).revision;
   if (time && found === 1) throw new Error("The store's first write was later.");
   return found;
@@ -121,32 +165,51 @@ function showPlanner(scope, target) {
     const noun = writes === 1 ? "key" : "keys";
     confirm.textContent = writes === 0 ? "Preview" : `Revert ${formatCount(writes)} ${noun}`;
   };
-  const preview = () => fill(result, async () => {
-    const asked = edits;
-    const request = { ...scope, operand: btoa(scope.operand),
-      namespace: btoa(scope.namespace ?? ""), deleted: deleted.box.checked,
-      leased: leased.box.checked, destructive: destructive.box.checked,
-      revision: await findRevision(scope, input.value.trim()) };
-    const plan = await call("POST", "/vizor/revert", {}, JSON.stringify(request));
-    if (asked !== edits) return [];
-    setPlan(JSON.stringify({ ...request, present_revision: plan.present_revision }), plan.writes);
-    return [el("p", {}, `Back to revision ${request.revision}: ${plan.summary}.`),
-      stepList(plan, plan.steps), ...plan.notes.map(noteBox)];
-  });
-  const confirm = openForm("Revert", [scopeTitle(scope),
-    field("Back to a revision, a time, or an age such as 10m", input),
-    !scope.exact && deleted.label, leased.label, destructive.label, result], "Preview",
-  async () => {
-    const request = confirmed;
-    if (!request) return preview().then(() => false);
-    setPlan();
-    result.replaceChildren();
-    const done = await call("POST", "/vizor/revert", {}, request);
-    result.append(
-      el("p", {}, `Reverted ${formatCount(done.written)} of ${formatCount(done.writes)} keys.`),
-      stepList(done, done.writes - done.written) || "");
-    return false;
-  });
+  const preview = () =>
+    fill(result, async () => {
+      const asked = edits;
+      const request = {
+        ...scope,
+        operand: btoa(scope.operand),
+        namespace: btoa(scope.namespace ?? ""),
+        deleted: deleted.box.checked,
+        leased: leased.box.checked,
+        destructive: destructive.box.checked,
+        revision: await findRevision(scope, input.value.trim()),
+      };
+      const plan = await call("POST", "/vizor/revert", {}, JSON.stringify(request));
+      if (asked !== edits) return [];
+      setPlan(JSON.stringify({ ...request, present_revision: plan.present_revision }), plan.writes);
+      return [
+        el("p", {}, `Back to revision ${request.revision}: ${plan.summary}.`),
+        stepList(plan, plan.steps),
+        ...plan.notes.map(noteBox),
+      ];
+    });
+  const confirm = openForm(
+    "Revert",
+    [
+      scopeTitle(scope),
+      field("Back to a revision, a time, or an age such as 10m", input),
+      !scope.exact && deleted.label,
+      leased.label,
+      destructive.label,
+      result,
+    ],
+    "Preview",
+    async () => {
+      const request = confirmed;
+      if (!request) return preview().then(() => false);
+      setPlan();
+      result.replaceChildren();
+      const done = await call("POST", "/vizor/revert", {}, request);
+      result.append(
+        el("p", {}, `Reverted ${formatCount(done.written)} of ${formatCount(done.writes)} keys.`),
+        stepList(done, done.writes - done.written) || "",
+      );
+      return false;
+    },
+  );
   confirm.form?.addEventListener("input", () => {
     edits += 1;
     setPlan();

@@ -24,8 +24,9 @@ function bytesOf(usage) {
 /** Returns the quota and its use according to the members' reports, or zeros. */
 async function readQuota() {
   const { members } = await (await fetch("api/members", { cache: "no-store" })).json();
-  const member = members.find((/** @type {any} */ { current, db_bytes: sizes }) =>
-    current && sizes.at(-1) !== null);
+  const member = members.find(
+    (/** @type {any} */ { current, db_bytes: sizes }) => current && sizes.at(-1) !== null,
+  );
   const used = member?.memory_scarcer ? member.counted_bytes : member?.db_bytes.at(-1);
   return { quota: member?.quota_bytes ?? 0, used: used ?? 0 };
 }
@@ -41,17 +42,33 @@ function quotaPicture(usage, { quota, used: reported }) {
   /** @type {[string, number][]} */
   const parts = largest.map((segment, i) => [`m${i}`, bytesOf(segment)]);
   const percent = (/** @type {number} */ bytes, /** @type {number} */ of) =>
-    (bytes < of / 1000 ? "<0.1%" : `${Number(((100 * bytes) / (of || 1)).toPrecision(2))}%`);
+    bytes < of / 1000 ? "<0.1%" : `${Number(((100 * bytes) / (of || 1)).toPrecision(2))}%`;
   const name = usage.memory_bytes ? "memory quota" : "quota";
-  return el("section", { class: "quota" },
-    el("h2", {}, quota > 0 ? `${formatSize(used)} of ${formatSize(quota)} in use`
-      : `${formatSize(used)} in use`,
-    quota > 0 && muted(` ${percent(used, quota)} of the ${name}`)),
+  return el(
+    "section",
+    { class: "quota" },
+    el(
+      "h2",
+      {},
+      quota > 0
+        ? `${formatSize(used)} of ${formatSize(quota)} in use`
+        : `${formatSize(used)} in use`,
+      quota > 0 && muted(` ${percent(used, quota)} of the ${name}`),
+    ),
     quota > 0 && meter([["used", used]], Math.max(quota, used)),
-    el("h2", { class: "part" }, "What fills it"), meter([...parts, ["other", other]], used),
-    legend([...largest.map((segment, i) => /** @type {[string, Node]} */ ([`m${i}`,
-      el("span", {}, segmentLink(segment, usage), ` ${percent(bytesOf(segment), used)}`)])),
-    ...(other > 0 ? [/** @type {[string, string]} */ (["other", "all other keys"])] : [])]));
+    el("h2", { class: "part" }, "What fills it"),
+    meter([...parts, ["other", other]], used),
+    legend([
+      ...largest.map(
+        (segment, i) =>
+          /** @type {[string, Node]} */ ([
+            `m${i}`,
+            el("span", {}, segmentLink(segment, usage), ` ${percent(bytesOf(segment), used)}`),
+          ]),
+      ),
+      ...(other > 0 ? [/** @type {[string, string]} */ (["other", "all other keys"])] : []),
+    ]),
+  );
 }
 
 /**
@@ -61,7 +78,8 @@ function quotaPicture(usage, { quota, used: reported }) {
 function segmentLink({ prefix, group }, parent) {
   const shown = prefix.slice(parent.prefix.lastIndexOf("/") + 1) || prefix;
   if (group) return keyLink("prefix", prefix, `${shown}*`, "space");
-  return isFolder(prefix, parent.prefix) ? keyLink("prefix", prefix, shown, "space")
+  return isFolder(prefix, parent.prefix)
+    ? keyLink("prefix", prefix, shown, "space")
     : keyLink("key", prefix, shown);
 }
 
@@ -75,19 +93,48 @@ export async function spaceView() {
     usage = await readUsage(first.prefix, SEGMENTS_SHOWN);
   }
   const { segments, segment_count: count } = usage;
-  const rows = segments.map((segment) => [segmentLink(segment, usage),
-    meter(segment.memory_bytes ? [["used", segment.memory_bytes]]
-      : [["live-data", segment.live_bytes], ["history", segment.history_bytes]],
-      bytesOf(segments[0] ?? segment)),
-    formatCount(segment.keys), formatSize(segment.live_bytes), formatSize(segment.history_bytes)]);
-  return [quotaPicture(usage, await readQuota()),
-    el("div", { class: "actions" }, breadcrumbs(usage.prefix, "space"),
-      keyLink("prefix", usage.prefix, "Browse these keys")),
-    legend([["live-data", `${formatSize(usage.live_bytes)} live, which only deletion frees`],
-      ["history", `${formatSize(usage.history_bytes)} history, ${
-        session.moment ? "from the preceding base on" : "which compaction frees"}`]]),
-    table(["Prefix", usage.memory_bytes ? "Memory" : "Size", "#Keys", "#Live", "#History"],
-      rows, "No key has this prefix."),
-    count > rows.length && el("p", { class: "muted none" },
-      `These are the ${rows.length} largest of ${formatCount(count)}.`)];
+  const rows = segments.map((segment) => [
+    segmentLink(segment, usage),
+    meter(
+      segment.memory_bytes
+        ? [["used", segment.memory_bytes]]
+        : [
+            ["live-data", segment.live_bytes],
+            ["history", segment.history_bytes],
+          ],
+      bytesOf(segments[0] ?? segment),
+    ),
+    formatCount(segment.keys),
+    formatSize(segment.live_bytes),
+    formatSize(segment.history_bytes),
+  ]);
+  return [
+    quotaPicture(usage, await readQuota()),
+    el(
+      "div",
+      { class: "actions" },
+      breadcrumbs(usage.prefix, "space"),
+      keyLink("prefix", usage.prefix, "Browse these keys"),
+    ),
+    legend([
+      ["live-data", `${formatSize(usage.live_bytes)} live, which only deletion frees`],
+      [
+        "history",
+        `${formatSize(usage.history_bytes)} history, ${
+          session.moment ? "from the preceding base on" : "which compaction frees"
+        }`,
+      ],
+    ]),
+    table(
+      ["Prefix", usage.memory_bytes ? "Memory" : "Size", "#Keys", "#Live", "#History"],
+      rows,
+      "No key has this prefix.",
+    ),
+    count > rows.length &&
+      el(
+        "p",
+        { class: "muted none" },
+        `These are the ${rows.length} largest of ${formatCount(count)}.`,
+      ),
+  ];
 }

@@ -21,12 +21,16 @@ async function permittedRows() {
   /** @type {[Usage, boolean][]} */
   const rows = [];
   for (const prefix of [...new Set([...read, ...write])].sort().slice(0, PAGE).map(fromText)) {
-    await readUsage(prefix, 1).then((usage) => rows.push([usage, true]), () => {});
+    await readUsage(prefix, 1).then(
+      (usage) => rows.push([usage, true]),
+      () => {},
+    );
   }
   for (const range of ranges.slice(0, PAGE)) {
     const key = atob(range.from_base64);
-    const { changes: [change] } = await call("GET", "history", { key, limit: 1, keys: "" })
-      .catch(() => ({ changes: [] }));
+    const {
+      changes: [change],
+    } = await call("GET", "history", { key, limit: 1, keys: "" }).catch(() => ({ changes: [] }));
     if (change?.type !== "put") continue;
     rows.push([/** @type {Usage} */ ({ prefix: key, keys: 1, live_bytes: change.size }), false]);
   }
@@ -50,8 +54,16 @@ export class KeyTree {
   reload(root) {
     this.openers.clear();
     const list = el("ul");
-    this.element.replaceChildren(el("div", { class: "tree-head", "aria-hidden": "true" },
-      muted("Name"), muted("Keys"), muted("Size")), list);
+    this.element.replaceChildren(
+      el(
+        "div",
+        { class: "tree-head", "aria-hidden": "true" },
+        muted("Name"),
+        muted("Keys"),
+        muted("Size"),
+      ),
+      list,
+    );
     void this.#loadPage(list, root, 0, true);
   }
 
@@ -84,24 +96,40 @@ export class KeyTree {
       const { segments, segment_count: count } = await readUsage(prefix, PAGE, skip);
       // The root can end within a segment, which its rows should show in full.
       const start = prefix.lastIndexOf("/") + 1;
-      status.replaceWith(...segments.map((usage) =>
-        this.#row(usage, start, isFolder(usage.prefix, prefix), count === 1)));
+      status.replaceWith(
+        ...segments.map((usage) =>
+          this.#row(usage, start, isFolder(usage.prefix, prefix), count === 1),
+        ),
+      );
       if (count === 0) {
-        list.append(el("li", { class: "muted none" },
-          prefix ? "No key has this prefix." : "The store is empty."));
+        list.append(
+          el(
+            "li",
+            { class: "muted none" },
+            prefix ? "No key has this prefix." : "The store is empty.",
+          ),
+        );
       } else if (count > skip + segments.length) {
-        const more = el("li", { class: "none" }, button("Show more", () => {
-          more.remove();
-          void this.#loadPage(list, prefix, skip + segments.length, isRoot);
-        }));
+        const more = el(
+          "li",
+          { class: "none" },
+          button("Show more", () => {
+            more.remove();
+            void this.#loadPage(list, prefix, skip + segments.length, isRoot);
+          }),
+        );
         list.append(more);
       }
     } catch (error) {
       const isPartial = isRoot && error instanceof ApiError && error.code === "forbidden";
-      const permitted = (isPartial ? await permittedRows().catch(() => []) : [])
-        .filter(([usage]) => usage.prefix.startsWith(prefix));
-      status.replaceWith(...(permitted.length === 0 ? [el("li", {}, failure(error))]
-        : permitted.map(([usage, isPrefix]) => this.#row(usage, 0, isPrefix, !permitted[1]))));
+      const permitted = (isPartial ? await permittedRows().catch(() => []) : []).filter(([usage]) =>
+        usage.prefix.startsWith(prefix),
+      );
+      status.replaceWith(
+        ...(permitted.length === 0
+          ? [el("li", {}, failure(error))]
+          : permitted.map(([usage, isPrefix]) => this.#row(usage, 0, isPrefix, !permitted[1]))),
+      );
     }
   }
 
@@ -117,8 +145,13 @@ export class KeyTree {
     let countText = "";
     if (keys === 0) countText = "deleted";
     else if (hasChildren) countText = formatCount(keys);
-    const row = el("div", { class: keys === 0 ? "row-deleted" : null }, link, muted(countText),
-      muted(keys > 0 && formatSize(bytes)));
+    const row = el(
+      "div",
+      { class: keys === 0 ? "row-deleted" : null },
+      link,
+      muted(countText),
+      muted(keys > 0 && formatSize(bytes)),
+    );
     if (!hasChildren) return el("li", {}, row);
     const children = el("ul");
     const setOpen = (/** @type {boolean} */ isOpen) => {

@@ -11,8 +11,11 @@ const TIMEOUT_S = 3;
 const REQUESTS_SHOWN = 3;
 const TEXT_MAX = 24;
 /** The errors of an experiment. Their own messages give advice for an operator. */
-const REASONS = new Map([["outcome_unknown", "The client cannot tell if it took effect."],
-  ["not_leader", "The node knows no leader."], ["no_quorum", "The node reaches no quorum."]]);
+const REASONS = new Map([
+  ["outcome_unknown", "The client cannot tell if it took effect."],
+  ["not_leader", "The node knows no leader."],
+  ["no_quorum", "The node reaches no quorum."],
+]);
 
 /**
  * @typedef {object} Outcome
@@ -48,8 +51,11 @@ class Actions {
     const [key = "", ...rest] = this.draft.split("=");
     const value = rest.join("=");
     if (/^\d{1,9}$/.test(value)) this.draft = `${key}=${Number(value) + 1}`;
-    return this.#record(`Write ${sanitize(`${key}=${value}`, TEXT_MAX)}`, node,
-      writeKey(node, key, value));
+    return this.#record(
+      `Write ${sanitize(`${key}=${value}`, TEXT_MAX)}`,
+      node,
+      writeKey(node, key, value),
+    );
   }
 
   /**
@@ -80,9 +86,11 @@ class Actions {
    */
   async #record(text, node, response) {
     /** @type {Request} */
-    const request = { at: store.journal.timeAt(store.journal.end - 1),
+    const request = {
+      at: store.journal.timeAt(store.journal.end - 1),
       text: node === "" ? text : `${text} at ${sanitize(node, 14)}`,
-      outcome: { level: "wait", result: "Waiting …" } };
+      outcome: { level: "wait", result: "Waiting …" },
+    };
     this.requests = [...this.requests, request].slice(-REQUESTS_SHOWN);
     store.follow();
     request.outcome = await response;
@@ -148,10 +156,12 @@ async function readKey(node, key, level) {
   try {
     const query = { prefix, limit: 1, level, timeout: `${TIMEOUT_S}s` };
     const [first] = (await call("GET", "kv", query, "", node)).keys;
-    const result = first?.key === prefix
-      ? `${sanitize(key, TEXT_MAX)}=${sanitize(toText(first.value) ?? "(binary)", TEXT_MAX)},`
-      : "No such key,";
-    return level === "local" ? { level: "warn", result, reason: "not confirmed by a quorum." }
+    const result =
+      first?.key === prefix
+        ? `${sanitize(key, TEXT_MAX)}=${sanitize(toText(first.value) ?? "(binary)", TEXT_MAX)},`
+        : "No such key,";
+    return level === "local"
+      ? { level: "warn", result, reason: "not confirmed by a quorum." }
       : { level: "ok", result, reason: "confirmed by a quorum." };
   } catch (error) {
     const isRefusal = error instanceof ApiError && error.isRefusal;

@@ -151,7 +151,9 @@ export class Heartbeats {
     switch (event.type) {
       case "node.stat":
         return true;
-      case "client.req": case "client.resp": case "read.index": {
+      case "client.req":
+      case "client.resp":
+      case "read.index": {
         const id = `${event.node}/${event.inc}/${details["op"]}`;
         const isProbe = PROBE_KINDS.includes(details["kind"]) || details["key"] === PROBE_KEY;
         if (isProbe) this.probes.add(id);

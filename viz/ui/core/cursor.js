@@ -65,11 +65,12 @@ export function createSeeker(store, selectEvent) {
     }
     store.notice = notice;
     store.changed();
-    if (notice !== "") setTimeout(() => {
-      if (store.notice !== notice) return;
-      store.notice = "";
-      store.changed();
-    }, NOTICE_MS);
+    if (notice !== "")
+      setTimeout(() => {
+        if (store.notice !== notice) return;
+        store.notice = "";
+        store.changed();
+      }, NOTICE_MS);
   };
 
   /**
@@ -103,13 +104,13 @@ async function fetchOrdinal({ position }, id) {
   const matches = async (/** @type {number} */ n) =>
     (await fetchEvents(n, 1)).some((event) => event.n === n && idOf(event) === id);
   try {
-    if (await matches(number)) return number;  // The event has no sequence number.
+    if (await matches(number)) return number; // The event has no sequence number.
     for (let n = position; ;) {
       n = await findNearest(`"seq":${number},`, n, -1);
-      if (n < 0 || await matches(n)) return n;
+      if (n < 0 || (await matches(n))) return n;
     }
   } catch {
-    return -1;  // The banner reports a lost connection.
+    return -1; // The banner reports a lost connection.
   }
 }
 
@@ -144,7 +145,7 @@ export class Player {
   playBetween(start, end, speed) {
     const { store } = this;
     const wasPlaying = store.playing;
-    store.paused = null;  // The views end at the pause, which may precede these events.
+    store.paused = null; // The views end at the pause, which may precede these events.
     store.select(this.#eventAt(start), false, Date.now());
     store.playing = true;
     Object.assign(this, { time: start, segment: { end, speed }, drawnAt: performance.now() });

@@ -4,10 +4,41 @@
 import { sanitize } from "./sanitize.js";
 
 const ATTRIBUTES = new Set([
-  "class", "id", "role", "type", "for", "title", "tabindex", "scope", "value", "viewBox", "width",
-  "height", "d", "cx", "cy", "r", "x", "y", "x1", "y1", "x2", "y2", "text-anchor", "hidden",
-  "transform", "patternUnits", "stroke-dasharray", "placeholder", "fill", "rx", "stroke",
-  "stroke-linecap", "stroke-linejoin", "stroke-width", "list",
+  "class",
+  "id",
+  "role",
+  "type",
+  "for",
+  "title",
+  "tabindex",
+  "scope",
+  "value",
+  "viewBox",
+  "width",
+  "height",
+  "d",
+  "cx",
+  "cy",
+  "r",
+  "x",
+  "y",
+  "x1",
+  "y1",
+  "x2",
+  "y2",
+  "text-anchor",
+  "hidden",
+  "transform",
+  "patternUnits",
+  "stroke-dasharray",
+  "placeholder",
+  "fill",
+  "rx",
+  "stroke",
+  "stroke-linecap",
+  "stroke-linejoin",
+  "stroke-width",
+  "list",
 ]);
 
 /** @typedef {Node|string|number|null|undefined|false} Child */
@@ -120,8 +151,12 @@ export function scrollBox(name, label, content) {
  */
 export function createDialog(title, ...rest) {
   const close = el("button", {}, "Close");
-  const dialog = el("dialog", { "aria-label": title },
-    el("div", { class: "help-head" }, el("h2", {}, title), close), ...rest);
+  const dialog = el(
+    "dialog",
+    { "aria-label": title },
+    el("div", { class: "help-head" }, el("h2", {}, title), close),
+    ...rest,
+  );
   close.addEventListener("click", () => dialog.close());
   return dialog;
 }
@@ -148,7 +183,7 @@ export function byId(id) {
  */
 export function setText(node, text) {
   const { firstChild } = node;
-  const target = firstChild instanceof Element ? node : firstChild ?? node;
+  const target = firstChild instanceof Element ? node : (firstChild ?? node);
   if (target.textContent !== text) target.textContent = text;
 }
 

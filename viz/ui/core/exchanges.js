@@ -67,9 +67,12 @@ export class Exchange {
   /** Returns all events in order. */
   events() {
     const all = [...this.messages.values()].flatMap(({ send, end, reply }) =>
-      (this.kind !== "heartbeat" && isHeartbeat(send) && reply?.send.d?.["ok"] ? [send, end]
-        : [send, end, reply?.send, reply?.end]));
-    return [...new Set([...all, ...this.marks])].filter((event) => event !== undefined)
+      this.kind !== "heartbeat" && isHeartbeat(send) && reply?.send.d?.["ok"]
+        ? [send, end]
+        : [send, end, reply?.send, reply?.end],
+    );
+    return [...new Set([...all, ...this.marks])]
+      .filter((event) => event !== undefined)
       .sort((a, b) => a.n - b.n);
   }
 }
@@ -105,8 +108,10 @@ export class Exchanges {
    * @param {number} end
    */
   before(end) {
-    return this.#list.findLast(({ origin }) => origin.n < end) ??
-      this.#rounds.slice(0, -1).find(({ origin }) => origin.n < end);
+    return (
+      this.#list.findLast(({ origin }) => origin.n < end) ??
+      this.#rounds.slice(0, -1).find(({ origin }) => origin.n < end)
+    );
   }
 
   /** @param {ClusterEvent} event Must be called once for each event, in order. */
@@ -115,16 +120,24 @@ export class Exchanges {
     const recent = this.#nodes.get(event.node) ?? { unanswered: [] };
     this.#nodes.set(event.node, recent);
     switch (event.type) {
-      case "msg.send": return this.#onSend(event, recent);
-      case "msg.recv": case "msg.drop": return this.#onArrival(event, recent);
-      case "role.change": return this.#onRoleChange(event, recent);
-      case "log.append": return this.#onAppend(event, recent);
-      case "snap.install": return this.#onCatchUp(event, recent);
-      case "commit": return this.#onCommit(event, recent);
+      case "msg.send":
+        return this.#onSend(event, recent);
+      case "msg.recv":
+      case "msg.drop":
+        return this.#onArrival(event, recent);
+      case "role.change":
+        return this.#onRoleChange(event, recent);
+      case "log.append":
+        return this.#onAppend(event, recent);
+      case "snap.install":
+        return this.#onCatchUp(event, recent);
+      case "commit":
+        return this.#onCommit(event, recent);
       case "log.truncate":
         recent.truncation = event;
         return;
-      case "fault.begin": case "node.stop":
+      case "fault.begin":
+      case "node.stop":
         if (this.#since !== "fault") this.#faultN = event.n;
         this.#since = "fault";
         this.#isForming = false;
@@ -155,13 +168,15 @@ export class Exchanges {
    * @param {number} last
    */
   #replicating(event, after, last) {
-    return this.#list.slice(-OPEN_MAX).filter(({ term, entry }) =>
-      term === event.term && entry.i > after && entry.i <= last);
+    return this.#list
+      .slice(-OPEN_MAX)
+      .filter(({ term, entry }) => term === event.term && entry.i > after && entry.i <= last);
   }
 
   /** @param {ClusterEvent} event */
   #electionOf(event) {
-    return this.#list.slice(-OPEN_MAX)
+    return this.#list
+      .slice(-OPEN_MAX)
       .findLast(({ kind, term }) => kind === "election" && term === event.term);
   }
 
@@ -224,8 +239,9 @@ export class Exchanges {
   /** @param {Message} message */
   #onHeartbeat(message) {
     const { send } = message;
-    const isRepeated = [...this.#rounds.at(-1)?.messages.values() ?? []]
-      .some((earlier) => earlier.send.d?.["to"] === send.d?.["to"]);
+    const isRepeated = [...(this.#rounds.at(-1)?.messages.values() ?? [])].some(
+      (earlier) => earlier.send.d?.["to"] === send.d?.["to"],
+    );
     if (this.#rounds.length === 0 || isRepeated) {
       this.#rounds = [...this.#rounds.slice(-1), new Exchange("heartbeat", send)];
     }
@@ -260,8 +276,8 @@ export class Exchanges {
     } else if (d["to"] === "candidate" || d["to"] === "leader") {
       this.#isForming = false;
       const preVote = d["why"] === "pre-vote-won" ? recent.preVote : undefined;
-      const election = this.#electionOf(event) ??
-        this.#begin(new Exchange("election", preVote?.origin ?? event));
+      const election =
+        this.#electionOf(event) ?? this.#begin(new Exchange("election", preVote?.origin ?? event));
       election.term = asNumber(event.term);
       preVote?.messages.forEach((message) => election.addMessage(message));
       election.addMark(preVote?.marks[0]);
@@ -302,8 +318,11 @@ export class Exchanges {
   #onCatchUp(event, recent) {
     let exchange = this.#list.at(-1);
     const continues = exchange?.kind === "catch-up" && event.at - exchange.origin.at < JOIN_US;
-    if (!exchange || ["pre-vote", "loss"].includes(exchange.kind) ||
-      (this.#since === "repair" && !continues)) {
+    if (
+      !exchange ||
+      ["pre-vote", "loss"].includes(exchange.kind) ||
+      (this.#since === "repair" && !continues)
+    ) {
       exchange = this.#begin(new Exchange("catch-up", recent.received?.end ?? event));
     }
     // Without a repair, the follower is merely slow, and this completes the write or the election.
@@ -344,6 +363,9 @@ function isHeartbeat({ d = {} }) {
  */
 function answers({ d: reply = {} }, { node, d: request = {} }) {
   if (reply["to"] !== node || reply["kind"] !== `${request["kind"]}Reply`) return false;
-  return request["kind"] !== "AppendEntries" || !reply["ok"] ||
-    reply["match"] >= request["prev_index"] + request["n"];
+  return (
+    request["kind"] !== "AppendEntries" ||
+    !reply["ok"] ||
+    reply["match"] >= request["prev_index"] + request["n"]
+  );
 }

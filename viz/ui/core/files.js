@@ -54,9 +54,11 @@ export async function readRecording(files) {
   if (!file || files.length > 1) {
     throw new Error(`cannot open ${files.length} files: open one recording at a time`);
   }
-  if (!await containsEvents(file)) {
-    throw new Error(`${sanitize(file.name, 80)} is not a recording of graftd events; ` +
-      "open an NDJSON export, or a file written by graftd node -events");
+  if (!(await containsEvents(file))) {
+    throw new Error(
+      `${sanitize(file.name, 80)} is not a recording of graftd events; ` +
+        "open an NDJSON export, or a file written by graftd node -events",
+    );
   }
   return { name: file.name, text: await file.text() };
 }
@@ -73,24 +75,49 @@ export async function readRecording(files) {
 export function openEventLog(store, text, name, now, savedState) {
   const { events, invalid, firstError, truncated } = readLines(text);
   if (events.length === 0) {
-    return `${name} has no events${invalid > 0 ? `: ${firstError}` : ""}; ` +
-      "expected one JSON object per line";
+    return (
+      `${name} has no events${invalid > 0 ? `: ${firstError}` : ""}; ` +
+      "expected one JSON object per line"
+    );
   }
   source.local = events;
   const { length } = events;
   const first = events[0]?.n ?? 0;
-  store.receive({ type: "welcome", version: PROTOCOL_VERSION, run: `file ${name} ${now}`, first,
-    next: first + length, from: first, keyframe: EMPTY }, now);
+  store.receive(
+    {
+      type: "welcome",
+      version: PROTOCOL_VERSION,
+      run: `file ${name} ${now}`,
+      first,
+      next: first + length,
+      from: first,
+      keyframe: EMPTY,
+    },
+    now,
+  );
   for (let from = 0; from < length; from += BATCH) {
-    store.receive({ type: "events", from: first + from, events: events.slice(from, from + BATCH),
-      state: null, lag_ms: 0 }, now);
+    store.receive(
+      {
+        type: "events",
+        from: first + from,
+        events: events.slice(from, from + BATCH),
+        state: null,
+        lag_ms: 0,
+      },
+      now,
+    );
   }
   const counters = { events: length, malformed: invalid };
-  store.state = stateOf(store.replay.live, savedState ?? { counters },
-    store.verdicts.momentAt(Infinity));
+  store.state = stateOf(
+    store.replay.live,
+    savedState ?? { counters },
+    store.verdicts.momentAt(Infinity),
+  );
   store.setPhase({ name: "file", since: now, retryAt: 0, why: name });
-  const notes = [invalid > 0 ? `invalid lines: ${invalid}, first at ${firstError}` : "",
-    truncated ? `only the first ${LINES_MAX} lines were read` : ""].filter(Boolean);
+  const notes = [
+    invalid > 0 ? `invalid lines: ${invalid}, first at ${firstError}` : "",
+    truncated ? `only the first ${LINES_MAX} lines were read` : "",
+  ].filter(Boolean);
   return [`${name}: ${length} events`, ...notes].join("; ");
 }
 
@@ -135,8 +162,8 @@ function toEvent(value) {
   const at = Number(value.at ?? value.wall ?? value.hlc?.[0]);
   const d = value.d && typeof value.d === "object" ? value.d : {};
   const n = Number.isSafeInteger(value.n) ? value.n : -1;
-  const text = typeof value.text === "string" ? value.text
-    : `${value.node} ${value.type} ${summaryOf(d)}`;
+  const text =
+    typeof value.text === "string" ? value.text : `${value.node} ${value.type} ${summaryOf(d)}`;
   return { ...value, n, d, text, at: Number.isFinite(at) ? at : 0 };
 }
 
@@ -170,7 +197,8 @@ export function toLines(events) {
  * @param {unknown} timeline
  */
 export function toStandaloneHtml(index, style, script, events, link, state, timeline) {
-  const policy = "default-src 'none'; script-src 'unsafe-inline'; style-src 'unsafe-inline'; " +
+  const policy =
+    "default-src 'none'; script-src 'unsafe-inline'; style-src 'unsafe-inline'; " +
     "img-src data:; base-uri 'none'; form-action 'none'";
   const [open, close] = ["<scr" + "ipt type=", "</scr" + "ipt>"];
   const head = `<meta http-equiv="Content-Security-Policy" content="${policy}">
@@ -179,8 +207,15 @@ ${open}module>${script}${close}
 `;
   const encode = (/** @type {unknown} */ value) => encodeURIComponent(JSON.stringify(value));
   const data = toLines(events).replaceAll("<", "\\u003c");
-  return index.replace(/<link rel="stylesheet".*\n<script .*\n/, () => head)
-    // Anchored at the end, because the script inserted above contains the same closing tags.
-    .replace(/<.body>\s*<.html>\s*$/, () => `${open}text id=record data-link="${link}" ` +
-      `data-state="${encode(state)}" data-story="${encode(timeline)}">\n${data}${close}`);
+  return (
+    index
+      .replace(/<link rel="stylesheet".*\n<script .*\n/, () => head)
+      // Anchored at the end, because the script inserted above contains the same closing tags.
+      .replace(
+        /<.body>\s*<.html>\s*$/,
+        () =>
+          `${open}text id=record data-link="${link}" ` +
+          `data-state="${encode(state)}" data-story="${encode(timeline)}">\n${data}${close}`,
+      )
+  );
 }

@@ -6,7 +6,16 @@
 // An event must match all terms, and any one value of each term. A leading minus negates a term.
 
 import {
-  FAULT, FOLD, GAP, indexOf, keysOf, LATE, LEVELS, NOTABLE, REPEATED, ROUTINE,
+  FAULT,
+  FOLD,
+  GAP,
+  indexOf,
+  keysOf,
+  LATE,
+  LEVELS,
+  NOTABLE,
+  REPEATED,
+  ROUTINE,
 } from "./schema.js";
 
 /** Hides routine and repeated events. */
@@ -113,7 +122,8 @@ function validateTerm(term) {
  * @returns {Predicate}
  */
 export function compileFilter({ terms }) {
-  return (row) => row.flags === FOLD ||
+  return (row) =>
+    row.flags === FOLD ||
     terms.every((term) => term.values.some((value) => matches(row, term, value)) !== term.negate);
 }
 
@@ -125,17 +135,28 @@ export function compileFilter({ terms }) {
 function matches(row, { field, op }, value) {
   const { event } = row;
   switch (field) {
-    case "flag": return (row.flags & (FLAGS[value] ?? 0)) !== 0;
-    case "node": return nameMatches(row.node, value);
-    case "type": return nameMatches(row.type, value) || row.type.startsWith(`${value}.`);
-    case "mod": return nameMatches(String(event.mod ?? ""), value);
-    case "msg": return nameMatches(String(event.d?.["kind"] ?? ""), value);
-    case "term": return compare(op, row.term, Number(value));
-    case "idx": return compare(op, indexOf(event), Number(value));
-    case "n": return compare(op, row.n, Number(value));
-    case "lvl": return compare(op, LEVELS.indexOf(row.level), LEVELS.indexOf(value));
-    case "key": return keysOf(event).includes(value);
-    default: return row.text.toLowerCase().includes(value);
+    case "flag":
+      return (row.flags & (FLAGS[value] ?? 0)) !== 0;
+    case "node":
+      return nameMatches(row.node, value);
+    case "type":
+      return nameMatches(row.type, value) || row.type.startsWith(`${value}.`);
+    case "mod":
+      return nameMatches(String(event.mod ?? ""), value);
+    case "msg":
+      return nameMatches(String(event.d?.["kind"] ?? ""), value);
+    case "term":
+      return compare(op, row.term, Number(value));
+    case "idx":
+      return compare(op, indexOf(event), Number(value));
+    case "n":
+      return compare(op, row.n, Number(value));
+    case "lvl":
+      return compare(op, LEVELS.indexOf(row.level), LEVELS.indexOf(value));
+    case "key":
+      return keysOf(event).includes(value);
+    default:
+      return row.text.toLowerCase().includes(value);
   }
 }
 
@@ -146,11 +167,16 @@ function matches(row, { field, op }, value) {
  */
 function compare(op, left, right) {
   switch (op) {
-    case ">=": return left >= right;
-    case "<=": return left <= right;
-    case ">": return left > right;
-    case "<": return left < right;
-    default: return left === right;
+    case ">=":
+      return left >= right;
+    case "<=":
+      return left <= right;
+    case ">":
+      return left > right;
+    case "<":
+      return left < right;
+    default:
+      return left === right;
   }
 }
 

@@ -23,13 +23,25 @@ export function summaryOf(timeline) {
   const step = open?.steps[stepIndex];
   if (open && step) {
     const { at, text, why = [], states } = step;
-    return { at, level: timeline.momentAt(at)?.level ?? "", title: [text], members, states,
-      facts: why.length > 0 ? why : open.title };
+    return {
+      at,
+      level: timeline.momentAt(at)?.level ?? "",
+      title: [text],
+      members,
+      states,
+      facts: why.length > 0 ? why : open.title,
+    };
   }
   if (!now || (members.length === 0 && !now.writes)) return null;
   if (cursorAt === 0) return { ...now, at: 0, members, facts: now.facts ?? [] };
   const { level = "", title = ["vizor has no verdict for this time."] } =
     timeline.momentAt(cursorAt) ?? {};
-  return { at: cursorAt, level, title: title.map((sentence) => [sentence]), members, states: [],
-    facts: [] };
+  return {
+    at: cursorAt,
+    level,
+    title: title.map((sentence) => [sentence]),
+    members,
+    states: [],
+    facts: [],
+  };
 }

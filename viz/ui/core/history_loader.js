@@ -32,8 +32,10 @@ export class HistoryLoader {
     const missing = FIRST_LOAD - store.journal.count - expected;
     if (missing > 0 && store.journal.folds.size === 0) void this.loadEarlier(missing);
     // A failure only shortens the time axis.
-    fetchEvents(store.serverFirst, 1).then(([first]) => (this.firstEventAt = first?.at ?? null),
-      () => {});
+    fetchEvents(store.serverFirst, 1).then(
+      ([first]) => (this.firstEventAt = first?.at ?? null),
+      () => {},
+    );
   }
 
   get hasEarlier() {
@@ -48,8 +50,13 @@ export class HistoryLoader {
    */
   mayLoadEarlier(now) {
     const { store } = this;
-    return this.hasEarlier && !this.loading && store.phase.name === "live" &&
-      now >= this.retryAt && store.journal.count + FETCH_MAX < ROWS_MAX;
+    return (
+      this.hasEarlier &&
+      !this.loading &&
+      store.phase.name === "live" &&
+      now >= this.retryAt &&
+      store.journal.count + FETCH_MAX < ROWS_MAX
+    );
   }
 
   /** The lowest loaded ordinal, or the stream position if nothing is loaded. */
@@ -95,7 +102,9 @@ export class HistoryLoader {
     const { store } = this;
     const { journal } = store;
     const before = journal.nearest(journal.atTime(at) + 1, -1, PRESENT);
-    const isLoaded = before >= 0 && journal.timeAt(before) <= at &&
+    const isLoaded =
+      before >= 0 &&
+      journal.timeAt(before) <= at &&
       (before + 1 >= journal.end || journal.has(before + 1));
     if (isLoaded || store.phase.name !== "live") return;
     try {

@@ -29,15 +29,21 @@ export function messagesInFlight(store, faults) {
   const delays = faults.filter(({ delay_us }) => delay_us);
   const delayOf = (/** @type {{from: string, to: string}} */ { from, to }) =>
     delays.find((fault) => affectsLink(fault, from, to))?.delay_us ?? 0;
-  const pending = [...model.inFlight.values()]
-    .filter((sent) => cursorAt - sent.at < delayOf(sent) + AGE_MAX_US);
+  const pending = [...model.inFlight.values()].filter(
+    (sent) => cursorAt - sent.at < delayOf(sent) + AGE_MAX_US,
+  );
   /** @type {InFlightMessage[]} */
   const messages = [];
   const current = store.selected >= 0 ? journal.event(store.selected) : undefined;
   if (current?.type === "msg.recv") {
-    messages.push({ from: String(current.d?.["from"]), to: current.node,
-      kind: String(current.d?.["kind"] ?? "message"), hb: current.d?.["hb"] === true,
-      progress: 1, n: current.n });
+    messages.push({
+      from: String(current.d?.["from"]),
+      to: current.node,
+      kind: String(current.d?.["kind"] ?? "message"),
+      hb: current.d?.["hb"] === true,
+      progress: 1,
+      n: current.n,
+    });
   }
   if (pending.length === 0) return messages;
   /** @type {Map<string, import("./types.js").ClusterEvent>} */
@@ -54,8 +60,14 @@ export function messagesInFlight(store, faults) {
     const age = Math.max(cursorAt - sent.at, 1);
     const duration = end ? Math.max(end.at - sent.at, 1) : delayOf(sent) || 2 * age;
     const reach = end?.type === "msg.drop" ? 0.4 : 0.96;
-    messages.push({ from: sent.from, to: sent.to, kind: sent.kind, hb: sent.hb,
-      progress: clamp((age / duration) * reach, 0.04, 0.96), n: sent.n });
+    messages.push({
+      from: sent.from,
+      to: sent.to,
+      kind: sent.kind,
+      hb: sent.hb,
+      progress: clamp((age / duration) * reach, 0.04, 0.96),
+      n: sent.n,
+    });
   }
   return messages;
 }

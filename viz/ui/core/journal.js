@@ -2,7 +2,16 @@
 // other events from vizor when the user scrolls, searches or follows a link to them.
 
 import {
-  asNumber, FOLD, GAP, kindOf, LATE, LEVELS, notableFlags, PRESENT, REPEATED, ROUTINE,
+  asNumber,
+  FOLD,
+  GAP,
+  kindOf,
+  LATE,
+  LEVELS,
+  notableFlags,
+  PRESENT,
+  REPEATED,
+  ROUTINE,
 } from "./schema.js";
 import { clamp } from "./time.js";
 
@@ -178,10 +187,16 @@ export class Journal {
    */
   put(event, routine, shownAt = event.n) {
     if (this.has(event.n)) return false;
-    this.remove(event.n);  // A fold may start here.
-    const row = createRow(event, PRESENT | (routine ? ROUTINE : 0) | (event.late ? LATE : 0) |
-      (shownAt === event.n ? 0 : REPEATED) |
-      (event.type === "trace.gap" ? GAP : 0) | (routine ? 0 : notableFlags(event)));
+    this.remove(event.n); // A fold may start here.
+    const row = createRow(
+      event,
+      PRESENT |
+        (routine ? ROUTINE : 0) |
+        (event.late ? LATE : 0) |
+        (shownAt === event.n ? 0 : REPEATED) |
+        (event.type === "trace.gap" ? GAP : 0) |
+        (routine ? 0 : notableFlags(event)),
+    );
     this.#add(row, event.n + 1);
     this.nodes.add(row.node);
     if (routine) this.routine += 1;

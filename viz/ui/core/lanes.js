@@ -102,8 +102,14 @@ export function buildScene(store, from, to, names) {
 export function buildExchangeScene({ replay, journal }, exchange, events, names) {
   const [first = exchange.origin, last = first] = [events[0], events.at(-1)];
   /** @type {Scene} */
-  const scene = { arrows: [], bars: [], dots: [], first: first.n, last: last.n + 1,
-    hiddenHeartbeats: 0 };
+  const scene = {
+    arrows: [],
+    bars: [],
+    dots: [],
+    first: first.n,
+    last: last.n + 1,
+    hiddenHeartbeats: 0,
+  };
   const builder = new SceneBuilder(scene, new Map(names.map((name, i) => [name, i])), first.at);
   const content = entryLabel(replay.tree.entries.get(exchange.entry.h), ENTRY_CHARS);
   builder.entry = { index: exchange.entry.i, content };
@@ -183,8 +189,14 @@ class SceneBuilder {
     this.#startBar(lane, event.at, event.n, Math.max(event.term ?? 0, bar?.term ?? 0), role);
     const label = (this.entry && detailOf(type, d)) ?? labelOf(event, type, d);
     if (label === null) return;
-    this.scene.dots.push({ lane, at: event.at, n: event.n, label: label.slice(0, 40),
-      bad: BAD_DOTS.includes(type), elected: type === "role.change" && role === "leader" });
+    this.scene.dots.push({
+      lane,
+      at: event.at,
+      n: event.n,
+      label: label.slice(0, 40),
+      bad: BAD_DOTS.includes(type),
+      elected: type === "role.change" && role === "leader",
+    });
   }
 
   /**
@@ -199,9 +211,19 @@ class SceneBuilder {
     if (type === "msg.send") {
       const [from, to] = [this.lanes.get(String(event.node)), this.lanes.get(String(d["to"]))];
       if (from === undefined || to === undefined) return;
-      this.sent.set(id, { sent: event.n, end: -1, sentAt: event.at, endAt: event.at, from, to,
-        kind: String(d["kind"]), lost: false, reply: isReply(String(d["kind"])), routine,
-        label: routine ? "" : sanitize(messageLabel(d, this.entry), 40) });
+      this.sent.set(id, {
+        sent: event.n,
+        end: -1,
+        sentAt: event.at,
+        endAt: event.at,
+        from,
+        to,
+        kind: String(d["kind"]),
+        lost: false,
+        reply: isReply(String(d["kind"])),
+        routine,
+        label: routine ? "" : sanitize(messageLabel(d, this.entry), 40),
+      });
       return;
     }
     const arrow = this.sent.get(id);
@@ -236,15 +258,24 @@ class SceneBuilder {
  */
 function labelOf(event, type, d) {
   switch (type) {
-    case "role.change": return d["to"] === "follower" ? "" : `${d["to"]} T${event.term}`;
-    case "vote": return d["granted"] && !d["pre"] ? "" : null;
-    case "commit": return d["by"] === "quorum" ? "" : null;
-    case "log.truncate": return `truncates ${indexRange(d["from"], d["old_last"])}`;
-    case "node.stop": return "stops";
-    case "node.start": return "starts";
-    case "check.violation": return "violation";
-    case "client.req": return "";
-    default: return null;
+    case "role.change":
+      return d["to"] === "follower" ? "" : `${d["to"]} T${event.term}`;
+    case "vote":
+      return d["granted"] && !d["pre"] ? "" : null;
+    case "commit":
+      return d["by"] === "quorum" ? "" : null;
+    case "log.truncate":
+      return `truncates ${indexRange(d["from"], d["old_last"])}`;
+    case "node.stop":
+      return "stops";
+    case "node.start":
+      return "starts";
+    case "check.violation":
+      return "violation";
+    case "client.req":
+      return "";
+    default:
+      return null;
   }
 }
 
@@ -259,10 +290,14 @@ function detailOf(type, d) {
       const count = d["entries_n"] ?? d["entries"]?.length;
       return `appends ${indexRange(d["first"], d["first"] + count - 1)}`;
     }
-    case "commit": return d["by"] === "quorum" ? `quorum: commits ${d["to"]}` : "";
-    case "role.change": return d["from"] === "leader" ? "steps down" : null;
-    case "snap.install": return "installs snapshot";
-    default: return null;
+    case "commit":
+      return d["by"] === "quorum" ? `quorum: commits ${d["to"]}` : "";
+    case "role.change":
+      return d["from"] === "leader" ? "steps down" : null;
+    case "snap.install":
+      return "installs snapshot";
+    default:
+      return null;
   }
 }
 
@@ -286,9 +321,13 @@ function messageLabel(d, entry) {
       const content = first === last && first === entry?.index && entry?.content;
       return `Append ${content || indexRange(first, last)}`;
     }
-    case "AppendEntriesReply": return d["ok"] ? "ok" : "rejected";
-    case "PreVoteReply": case "RequestVoteReply": return d["granted"] ? "yes" : "no";
-    default: return String(d["kind"]);
+    case "AppendEntriesReply":
+      return d["ok"] ? "ok" : "rejected";
+    case "PreVoteReply":
+    case "RequestVoteReply":
+      return d["granted"] ? "yes" : "no";
+    default:
+      return String(d["kind"]);
   }
 }
 
@@ -303,7 +342,8 @@ export function placeByCause(events) {
   const positions = new Map();
   /** The position of each node's last event, and of each message's departure. */
   const [nodes, departures] = [new Map(), new Map()];
-  const afterPauses = events.filter(({ type }) => type !== "msg.drop")
+  const afterPauses = events
+    .filter(({ type }) => type !== "msg.drop")
     .filter(({ at }, i, all) => at - (all[i - 1]?.at ?? at) >= SLOW_US);
   let [floor, length] = [0, 0];
   for (const event of events) {

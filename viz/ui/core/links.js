@@ -26,7 +26,8 @@ export function sidesOf(names, faults) {
     if (sides.some((side) => side.includes(name))) continue;
     const reached = new Set([name]);
     for (const from of reached) {
-      names.filter((to) => !cuts.some((fault) => affectsLink(fault, from, to)))
+      names
+        .filter((to) => !cuts.some((fault) => affectsLink(fault, from, to)))
         .forEach((to) => reached.add(to));
     }
     sides.push(names.filter((other) => reached.has(other)));

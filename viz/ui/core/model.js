@@ -8,8 +8,10 @@ import { runOf } from "./terms.js";
 const IN_FLIGHT_MAX = 256;
 const NODES_MAX = 64;
 /** The kind of message that a node in each campaigning role waits for. */
-const VOTE_REPLIES =
-  new Map([["pre-candidate", "PreVoteReply"], ["candidate", "RequestVoteReply"]]);
+const VOTE_REPLIES = new Map([
+  ["pre-candidate", "PreVoteReply"],
+  ["candidate", "RequestVoteReply"],
+]);
 /** The reasons for which an injected fault drops a message. */
 const INJECTED_DROPS = ["partition", "loss"];
 
@@ -52,9 +54,12 @@ export class NodeModel {
    * @param {NodeModel[]} nodes
    */
   withCommitsOf(nodes) {
-    const commit = Math.max(this.commit,
-      ...nodes.filter(({ term, run }) => term === this.term && run === this.run)
-        .map((node) => node.commit));
+    const commit = Math.max(
+      this.commit,
+      ...nodes
+        .filter(({ term, run }) => term === this.term && run === this.run)
+        .map((node) => node.commit),
+    );
     return Object.assign(this.copy(), { commit, last: Math.max(this.last, commit) });
   }
 
@@ -112,9 +117,16 @@ export class ClusterModel {
       const node = this.#getOrAddNode(name);
       if (!node) continue;
       if (node.last !== reported.last) node.tip = "";
-      Object.assign(node, { role: reported.role, term: reported.term, vote: reported.vote ?? "",
-        leader: reported.leader ?? "", commit: reported.commit, applied: reported.applied,
-        last: reported.last, inc: reported.inc ?? 0 });
+      Object.assign(node, {
+        role: reported.role,
+        term: reported.term,
+        vote: reported.vote ?? "",
+        leader: reported.leader ?? "",
+        commit: reported.commit,
+        applied: reported.applied,
+        last: reported.last,
+        inc: reported.inc ?? 0,
+      });
     }
     for (const name of this.nodes.keys()) {
       if (!Object.hasOwn(state.nodes, name)) this.nodes.delete(name);
@@ -166,7 +178,8 @@ export class ClusterModel {
     this.voters = names("voters");
     const members = this.voters.concat(names("learners"));
     this.removed = [...new Set([...this.removed, ...this.members.names])]
-      .filter((name) => !members.includes(name)).slice(-NODES_MAX);
+      .filter((name) => !members.includes(name))
+      .slice(-NODES_MAX);
     for (const name of this.removed) this.nodes.delete(name);
     this.members = { index, names: members };
   }
@@ -180,8 +193,10 @@ export class ClusterModel {
    */
   #applyToNode(name, node, event, type, d) {
     switch (type) {
-      case "node.start": return this.#applyStart(node, d);
-      case "role.change": return this.#applyRoleChange(name, node, d);
+      case "node.start":
+        return this.#applyStart(node, d);
+      case "role.change":
+        return this.#applyRoleChange(name, node, d);
       case "leader.seen":
         node.leader = asString(d["leader"]);
         return;
@@ -207,9 +222,12 @@ export class ClusterModel {
           Object.assign(node, { timerAt: event.at, timerUs: asNumber(d["el"]) });
         }
         return;
-      case "msg.drop": return this.#applyDrop(event, d);
-      case "config.change": return this.#applyConfig(d);
-      default: return this.#applyLogEvent(node, type, d);
+      case "msg.drop":
+        return this.#applyDrop(event, d);
+      case "config.change":
+        return this.#applyConfig(d);
+      default:
+        return this.#applyLogEvent(node, type, d);
     }
   }
 
@@ -244,12 +262,19 @@ export class ClusterModel {
       case "node.stat":
         // A report without hashes has overtaken the events that wait for a slow disk.
         if (!d["tip"] && "fsync_pending_us" in d) return;
-        Object.assign(node, { commit: asNumber(d["commit"]), applied: asNumber(d["applied"]),
-          last: asNumber(d["last"]), tip: asString(d["tip"]) || node.tip });
+        Object.assign(node, {
+          commit: asNumber(d["commit"]),
+          applied: asNumber(d["applied"]),
+          last: asNumber(d["last"]),
+          tip: asString(d["tip"]) || node.tip,
+        });
         return;
       case "snap.install":
-        Object.assign(node, { commit: Math.max(node.commit, asNumber(d["index"])),
-          applied: asNumber(d["index"]), last: Math.max(node.last, asNumber(d["index"])) });
+        Object.assign(node, {
+          commit: Math.max(node.commit, asNumber(d["index"])),
+          applied: asNumber(d["index"]),
+          last: Math.max(node.last, asNumber(d["index"])),
+        });
     }
   }
 
@@ -260,9 +285,15 @@ export class ClusterModel {
   #applyStart(node, d) {
     const restored = d["restored"] ?? {};
     const { inc, run } = node;
-    Object.assign(node, new NodeModel(), { role: "follower", inc, run,
-      term: asNumber(restored["term"]), vote: asString(restored["voted_for"]),
-      last: asNumber(restored["last"]), tip: asString(restored["tip"]) });
+    Object.assign(node, new NodeModel(), {
+      role: "follower",
+      inc,
+      run,
+      term: asNumber(restored["term"]),
+      vote: asString(restored["voted_for"]),
+      last: asNumber(restored["last"]),
+      tip: asString(restored["tip"]),
+    });
   }
 
   /**
@@ -300,8 +331,15 @@ export class ClusterModel {
   #applySend(from, event, d) {
     const id = asString(d["id"]);
     if (id === "") return;
-    this.inFlight.set(id, { id, from, to: asString(d["to"]), kind: asString(d["kind"]),
-      hb: d["hb"] === true, at: event.at, n: event.n });
+    this.inFlight.set(id, {
+      id,
+      from,
+      to: asString(d["to"]),
+      kind: asString(d["kind"]),
+      hb: d["hb"] === true,
+      at: event.at,
+      n: event.n,
+    });
     if (this.inFlight.size > IN_FLIGHT_MAX) {
       this.inFlight.delete(this.inFlight.keys().next().value ?? "");
     }
@@ -328,8 +366,10 @@ export class ClusterModel {
     const nodes = [...this.nodes.values()];
     const last = Math.max(0, ...nodes.map((node) => node.commit));
     const first = Math.max(last - count + 1, 1);
-    const terms = nodes.filter((node) => node.commit === last)
-      .map((node) => this.tree.terms.forNode(node, first, last)).find((row) => !row.includes(0));
+    const terms = nodes
+      .filter((node) => node.commit === last)
+      .map((node) => this.tree.terms.forNode(node, first, last))
+      .find((row) => !row.includes(0));
     if (last === 0 || !terms) return [];
     return nodes.map((node) => terms.map((term, i) => (first + i <= node.last ? term : 0)));
   }

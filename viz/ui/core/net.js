@@ -95,8 +95,12 @@ export class Connection {
     if (welcome.version === PROTOCOL_VERSION) return true;
     this.attempt += 1;
     this.socket?.close();
-    this.#setPhase("refused", 0, `vizor uses protocol version ${welcome.version}, ` +
-      `this page uses ${PROTOCOL_VERSION}: reload the page`);
+    this.#setPhase(
+      "refused",
+      0,
+      `vizor uses protocol version ${welcome.version}, ` +
+        `this page uses ${PROTOCOL_VERSION}: reload the page`,
+    );
     return false;
   }
 

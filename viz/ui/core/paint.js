@@ -31,7 +31,9 @@ export function termFill(term) {
 
 /** @param {string} name */
 function readColor(name) {
-  const values = getComputedStyle(root).getPropertyValue(`--${name}`).match(/#[0-9a-f]{6}/gi);
+  const values = getComputedStyle(root)
+    .getPropertyValue(`--${name}`)
+    .match(/#[0-9a-f]{6}/gi);
   return (dark && values?.[1]) || values?.[0] || "";
 }
 

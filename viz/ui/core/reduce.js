@@ -8,8 +8,17 @@ import { Replay } from "./replay.js";
 
 const ORDINAL_MAX = 0xffff_ffff;
 /** The cluster state before vizor has reported anything. @type {ClusterState} */
-export const EMPTY = { verdict: { level: "warn", text: "" }, leader: null, term: 0, commit: 0,
-  nodes: {}, faults: [], counters: {}, violations: [], checks: [] };
+export const EMPTY = {
+  verdict: { level: "warn", text: "" },
+  leader: null,
+  term: 0,
+  commit: 0,
+  nodes: {},
+  faults: [],
+  counters: {},
+  violations: [],
+  checks: [],
+};
 
 /** @typedef {import("./types.js").ClusterState} ClusterState */
 /** @typedef {import("./types.js").ClusterEvent} ClusterEvent */
@@ -39,16 +48,20 @@ export const EMPTY = { verdict: { level: "warn", text: "" }, leader: null, term:
  */
 export function reduce(log, message) {
   switch (message.type) {
-    case "welcome": return onWelcome(log, message);
-    case "events": return onEvents(log, message);
-    case "skip": return onSkip(log, message);
+    case "welcome":
+      return onWelcome(log, message);
+    case "events":
+      return onEvents(log, message);
+    case "skip":
+      return onSkip(log, message);
     case "state":
       setState(log, message.state);
       return "state";
     case "checks":
       if (log.state && Array.isArray(message.checks)) log.state.checks = message.checks;
       return "state";
-    default: return "ignored";
+    default:
+      return "ignored";
   }
 }
 
@@ -59,8 +72,7 @@ export function reduce(log, message) {
  */
 function onWelcome(log, message) {
   const run = String(message.run ?? log.run);
-  const restarted =
-    message.next < log.position || (log.run !== "" && run !== log.run);
+  const restarted = message.next < log.position || (log.run !== "" && run !== log.run);
   if (restarted) reset(log);
   log.run = run;
   log.serverFirst = message.first ?? 0;

@@ -120,14 +120,26 @@ export function stateOf(model, latest, moment) {
   const nodes = Object.create(null);
   let [term, commit] = [0, 0];
   for (const [name, node] of model.nodes) {
-    nodes[name] = { ...node, leader: node.leader || null, vote: node.vote || null,
-      state: Object.hasOwn(states, name) ? states[name] : "" };
+    nodes[name] = {
+      ...node,
+      leader: node.leader || null,
+      vote: node.vote || null,
+      state: Object.hasOwn(states, name) ? states[name] : "",
+    };
     term = Math.max(term, node.term);
     commit = Math.max(commit, node.commit);
   }
-  return { leader: leaderOf(nodes), term, commit, nodes, faults, counters: latest?.counters ?? {},
-    violations: latest?.violations ?? [], checks: latest?.checks ?? [],
-    verdict: { level, text: title.join(" ") } };
+  return {
+    leader: leaderOf(nodes),
+    term,
+    commit,
+    nodes,
+    faults,
+    counters: latest?.counters ?? {},
+    violations: latest?.violations ?? [],
+    checks: latest?.checks ?? [],
+    verdict: { level, text: title.join(" ") },
+  };
 }
 
 /**

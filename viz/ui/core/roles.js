@@ -6,8 +6,15 @@ const ORDER = new Intl.Collator("en", { numeric: true });
 /** The states in which a node takes no part in Raft, whichever role it last reported. */
 const HALTED = ["down", "paused", "starting"];
 /** The states that say more about a node than the role that it last reported. */
-const TROUBLED = [...HALTED, "cut off", "unreachable", "excluded", "reloading", "delayed",
-  "not reachable from here"];
+const TROUBLED = [
+  ...HALTED,
+  "cut off",
+  "unreachable",
+  "excluded",
+  "reloading",
+  "delayed",
+  "not reachable from here",
+];
 
 /** @typedef {{role: string, state?: string}} NodeStatus A node with vizor's verdict on it. */
 

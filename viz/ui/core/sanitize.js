@@ -25,8 +25,10 @@ export function sanitize(value, max = TEXT_MAX) {
   let text = typeof value === "string" ? value : String(value ?? "");
   const truncated = text.length > max;
   if (truncated) text = text.slice(0, max);
-  return text.replace(INVISIBLE, escapeCharacter).replace(STACKED_MARKS, "$1⟨…⟩") +
-    (truncated ? "…" : "");
+  return (
+    text.replace(INVISIBLE, escapeCharacter).replace(STACKED_MARKS, "$1⟨…⟩") +
+    (truncated ? "…" : "")
+  );
 }
 
 /**
@@ -52,8 +54,9 @@ export function formatJson(value, indent = "") {
   if (indent !== "" && flat.length + indent.length <= 88) return flat;
   const inner = `${indent}  `;
   const list = Array.isArray(value);
-  const parts = Object.entries(value).map(([key, item]) =>
-    `${inner}${list ? "" : `${JSON.stringify(key)}: `}${formatJson(item, inner)}`);
+  const parts = Object.entries(value).map(
+    ([key, item]) => `${inner}${list ? "" : `${JSON.stringify(key)}: `}${formatJson(item, inner)}`,
+  );
   const [open, close] = list ? "[]" : "{}";
   return parts.length === 0 ? flat : `${open}\n${parts.join(",\n")}\n${indent}${close}`;
 }

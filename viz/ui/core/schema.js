@@ -29,7 +29,10 @@ export const REPEATED = 1024;
  * @param {string} text
  */
 function parseTable(text) {
-  const lines = text.trim().split(/\s*\n\s*/).map((line) => line.split(" "));
+  const lines = text
+    .trim()
+    .split(/\s*\n\s*/)
+    .map((line) => line.split(" "));
   return new Map(lines.map(([name = "", ...rest]) => [name, rest]));
 }
 
@@ -146,7 +149,10 @@ export function notableFlags({ type, d = {} }) {
   switch (type) {
     case "role.change":
       return d["to"] === "leader" ? NOTABLE | ELECTION : NOTABLE;
-    case "fault.begin": case "fault.end": case "node.start": case "node.stop":
+    case "fault.begin":
+    case "fault.end":
+    case "node.start":
+    case "node.stop":
       return NOTABLE | FAULT;
     case "check.violation":
       return NOTABLE | VIOLATION;
@@ -154,7 +160,11 @@ export function notableFlags({ type, d = {} }) {
       return d["pre"] === true ? 0 : NOTABLE;
     case "commit":
       return d["by"] === "quorum" ? NOTABLE : 0;
-    case "log.truncate": case "client.req": case "client.resp": case "transfer": case "trace.gap":
+    case "log.truncate":
+    case "client.req":
+    case "client.resp":
+    case "transfer":
+    case "trace.gap":
     case "snap.install":
       return NOTABLE;
     default:
@@ -172,7 +182,7 @@ export function keysOf(event) {
   if (!details) return [];
   const keys = typeof details["key"] === "string" ? [details["key"]] : [];
   const lists = [details["entries"], details["keys"], details["watch_events"]];
-  for (const entry of lists.flatMap((list) => Array.isArray(list) ? list : [])) {
+  for (const entry of lists.flatMap((list) => (Array.isArray(list) ? list : []))) {
     if (entry && typeof entry.key === "string" && entry.key !== "") keys.push(entry.key);
   }
   return keys;

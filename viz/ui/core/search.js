@@ -26,7 +26,8 @@ export function searchPatterns(text) {
   const term = /^T(\d+)$/.exec(text);
   if (term) return [`"term":${term[1]},`];
   const patterns = [text, JSON.stringify(text).slice(1, -1)].map((pattern) =>
-    pattern.replace(/[^ -~]/g, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`));
+    pattern.replace(/[^ -~]/g, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`),
+  );
   return [...new Set(patterns)];
 }
 
@@ -39,8 +40,9 @@ export function searchPatterns(text) {
 export async function findNearest(text, from, step) {
   if (TIME.test(text)) return findNearestTime(text, from, step);
   if (source.local) return findNearestLocal(source.local, text, from, step);
-  const found = await Promise.all(searchPatterns(text).map((pattern) =>
-    findNearestRemote(fetchJson, pattern, from, step)));
+  const found = await Promise.all(
+    searchPatterns(text).map((pattern) => findNearestRemote(fetchJson, pattern, from, step)),
+  );
   const hits = found.filter((n) => n >= 0);
   if (hits.length === 0) return -1;
   return step > 0 ? Math.min(...hits) : Math.max(...hits);
@@ -53,14 +55,16 @@ export async function findNearest(text, from, step) {
  * @param {Step} step
  */
 function findNearestLocal(events, text, from, step) {
-  const patterns = [...searchPatterns(text), ...(/^T\d+$/.test(text) ? [] : [text])]
-    .map((pattern) => pattern.toLowerCase());
+  const patterns = [...searchPatterns(text), ...(/^T\d+$/.test(text) ? [] : [text])].map(
+    (pattern) => pattern.toLowerCase(),
+  );
   const matches = (/** @type {ClusterEvent} */ event) => {
     if ((event.n - from) * step <= 0) return false;
     const json = JSON.stringify(event).toLowerCase();
     // Times from a clock without a date are displayed as seconds, so match that form too.
-    return patterns.some((pattern) => json.includes(pattern)) ||
-      timeOfDay(event.at).startsWith(text);
+    return (
+      patterns.some((pattern) => json.includes(pattern)) || timeOfDay(event.at).startsWith(text)
+    );
   };
   return (step > 0 ? events : events.slice().reverse()).find(matches)?.n ?? -1;
 }
@@ -109,7 +113,7 @@ async function firstNotBefore(us, low, high) {
   let [from, to] = [low, high];
   while (from < to) {
     const middle = (from + to) >> 1;
-    if (await timeAt(middle) < us) from = middle + 1;
+    if ((await timeAt(middle)) < us) from = middle + 1;
     else to = middle;
   }
   return from;
@@ -191,7 +195,8 @@ async function findNewest(type, text, count, before) {
   let at = before;
   for (let requests = 0; requests < REQUESTS_MAX && numbers.length < count; requests += 1) {
     const found = await fetchJson(
-      `search?n=${count}&before=${at}&type=${type}&q=${encodeURIComponent(text)}`);
+      `search?n=${count}&before=${at}&type=${type}&q=${encodeURIComponent(text)}`,
+    );
     numbers.push(...found.numbers.map(Number));
     if (found.next === at || found.next === found.first) break;
     at = found.next;

@@ -20,10 +20,15 @@ export class Selection {
    * The expanded incident: the selected one, else an ongoing invariant violation, else the newest.
    */
   get open() {
-    const { selectedId, timeline: { incidents } } = this;
-    return incidents.find(({ id }) => id === selectedId) ??
+    const {
+      selectedId,
+      timeline: { incidents },
+    } = this;
+    return (
+      incidents.find(({ id }) => id === selectedId) ??
       incidents.find(({ kind, to }) => kind === "invariant-violated" && to === null) ??
-      incidents[0];
+      incidents[0]
+    );
   }
 
   /** The index of the selected step of the open incident, or -1 if the present is shown. */
@@ -87,7 +92,10 @@ export class Selection {
    * @param {1|-1} direction 1 for older, -1 for newer.
    */
   moveIncident(direction) {
-    const { open, timeline: { incidents } } = this;
+    const {
+      open,
+      timeline: { incidents },
+    } = this;
     const next = open && incidents[incidents.indexOf(open) + direction];
     if (next) this.select(next.id);
     return Boolean(next);

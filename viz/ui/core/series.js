@@ -20,8 +20,11 @@ export function samplesOf(events) {
   return events.map(({ node, at, run, d = {} }) => {
     const commit = Math.max(commits.get(run) ?? 0, Number(d["commit"]) || 0);
     commits.set(run, commit);
-    return { member: String(node), second: Math.floor(at / 1e6),
-      values: { ...d, lag: Math.max(commit - Number(d["applied"]), 0) } };
+    return {
+      member: String(node),
+      second: Math.floor(at / 1e6),
+      values: { ...d, lag: Math.max(commit - Number(d["applied"]), 0) },
+    };
   });
 }
 
@@ -56,8 +59,11 @@ export function seriesOf(samples, members, field, from, to) {
 
 /** The factor between consecutive suffixes, and the suffixes. */
 const SCALES = /** @type {Record<Unit, [number, string[]]>} */ ({
-  us: [1000, [" µs", " ms", " s"]], bytes: [1024, [" B", " KiB", " MiB", " GiB", " TiB"]],
-  "/s": [1000, ["/s", "k/s"]], "%": [1, ["%"]], "": [1000, ["", "k", "M"]],
+  us: [1000, [" µs", " ms", " s"]],
+  bytes: [1024, [" B", " KiB", " MiB", " GiB", " TiB"]],
+  "/s": [1000, ["/s", "k/s"]],
+  "%": [1, ["%"]],
+  "": [1000, ["", "k", "M"]],
 });
 
 /**

@@ -36,7 +36,7 @@ export function actionOf(event, focus) {
   if (focus === "text" && event.key !== "Escape") return "";
   if (focus === "control" && (event.key === " " || event.key === "Enter")) return "";
   const name = event.key === " " ? "Space" : event.key;
-  return TABLE_KEYS.includes(name) ? name : SHORTCUTS.find(([key]) => key === name)?.[1] ?? "";
+  return TABLE_KEYS.includes(name) ? name : (SHORTCUTS.find(([key]) => key === name)?.[1] ?? "");
 }
 
 /**

@@ -25,7 +25,7 @@ export function startupToken() {
   try {
     return sessionStorage.getItem(STORAGE_KEY) ?? adopted;
   } catch {
-    return adopted;  // The browser forbids storage.
+    return adopted; // The browser forbids storage.
   }
 }
 
@@ -35,6 +35,9 @@ export function startupToken() {
  * @param {unknown} body
  */
 export function postJson(path, body) {
-  return fetch(path, { method: "POST", body: JSON.stringify(body),
-    headers: { "Content-Type": "application/json", "X-Graftd-Startup-Token": startupToken() } });
+  return fetch(path, {
+    method: "POST",
+    body: JSON.stringify(body),
+    headers: { "Content-Type": "application/json", "X-Graftd-Startup-Token": startupToken() },
+  });
 }

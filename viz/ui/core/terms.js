@@ -104,13 +104,19 @@ export class TermIndex {
         }
         return run.addCommitted(asNumber(d["t"]), asNumber(d["to"]));
       }
-      case "snap.begin": case "snap.end": case "snap.install":
-        return this.#getOrAddRun(runOf(event))
-          .addCommitted(asNumber(d["term"]), asNumber(d["index"]));
+      case "snap.begin":
+      case "snap.end":
+      case "snap.install":
+        return this.#getOrAddRun(runOf(event)).addCommitted(
+          asNumber(d["term"]),
+          asNumber(d["index"]),
+        );
       case "role.change":
         if (d["to"] !== "leader") return;
-        this.#getOrAddRun(runOf(event)).addElection(asNumber(event.term),
-          { last: asNumber(d["last"]), lastTerm: asNumber(d["last_term"]) });
+        this.#getOrAddRun(runOf(event)).addElection(asNumber(event.term), {
+          last: asNumber(d["last"]),
+          lastTerm: asNumber(d["last_term"]),
+        });
     }
   }
 

@@ -58,7 +58,8 @@ export function clockTime(ms) {
  */
 export function dayTime(us, now) {
   const [day, today] = [us, now].map((time) =>
-    new Date(time / 1000).toLocaleDateString("en-GB", { day: "numeric", month: "short" }));
+    new Date(time / 1000).toLocaleDateString("en-GB", { day: "numeric", month: "short" }),
+  );
   return day === today ? clockTime(us / 1000) : `${day}, ${clockTime(us / 1000)}`;
 }
 
@@ -69,16 +70,22 @@ export function dayTime(us, now) {
 export function localizeTimes(text) {
   return text.replace(/\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z/g, (time, fraction = "") => {
     const date = new Date(time);
-    const day = `${date.getFullYear()}-${padded(date.getMonth() + 1, 2)}-${
-      padded(date.getDate(), 2)}`;
+    const day = `${date.getFullYear()}-${padded(date.getMonth() + 1, 2)}-${padded(
+      date.getDate(),
+      2,
+    )}`;
     const offset = date.toTimeString().replace(/.*?GMT(...)(..).*/, "$1:$2");
     return `${day} ${clockTime(date.getTime())}${fraction.replace(/\.?0+$/, "")}${offset}`;
   });
 }
 
 /** For each unit: the limit below which it is used, its length (both in µs), and its name. */
-const UNITS = /** @type {const} */ ([[90e6, 1e6, "s"], [90 * 60e6, 60e6, "minutes"],
-  [36 * 3600e6, 3600e6, "hours"], [Infinity, 86400e6, "days"]]);
+const UNITS = /** @type {const} */ ([
+  [90e6, 1e6, "s"],
+  [90 * 60e6, 60e6, "minutes"],
+  [36 * 3600e6, 3600e6, "hours"],
+  [Infinity, 86400e6, "days"],
+]);
 
 /**
  * Formats a duration as "0.4 ms", "36 ms", "680 ms", "9.1 s", "75 s" or "10 minutes".

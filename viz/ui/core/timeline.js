@@ -156,8 +156,10 @@ export class Timeline {
   mergeFetched(full) {
     if (!this.received || !this.now || (full.now?.at ?? 0) > this.now.at) return this.replace(full);
     const known = new Set(this.incidents.map(({ id }) => id));
-    this.update({ incidents: full.incidents?.filter(({ id }) => !known.has(id)),
-      moments: full.moments });
+    this.update({
+      incidents: full.incidents?.filter(({ id }) => !known.has(id)),
+      moments: full.moments,
+    });
     this.onChange();
   }
 
@@ -184,8 +186,11 @@ export class Timeline {
     if (!incidents) return;
     const ids = new Set(gone.concat(incidents.map(({ id }) => id)));
     const others = this.incidents.filter(({ id }) => !ids.has(id));
-    this.incidents = incidents.map(withDefaults).concat(others)
-      .sort((a, b) => b.from - a.from).slice(0, INCIDENTS_MAX);
+    this.incidents = incidents
+      .map(withDefaults)
+      .concat(others)
+      .sort((a, b) => b.from - a.from)
+      .slice(0, INCIDENTS_MAX);
   }
 
   /**
@@ -194,8 +199,16 @@ export class Timeline {
    * @param {string} [source]
    */
   replace(full, source = "") {
-    Object.assign(this, { members: [], now: null, findings: [], leaders: [], incidents: [],
-      healthy_periods: [], moments: [], source });
+    Object.assign(this, {
+      members: [],
+      now: null,
+      findings: [],
+      leaders: [],
+      incidents: [],
+      healthy_periods: [],
+      moments: [],
+      source,
+    });
     this.update(full);
     this.onChange();
   }
@@ -266,6 +279,16 @@ function capabilitiesOf(welcome) {
  * @returns {Incident}
  */
 function withDefaults({ to = null, title = [], before = [], steps = [], ...rest }) {
-  return { ...rest, to, title, before, steps: steps.map((step) =>
-    ({ ...step, member: step.member ?? "", text: step.text ?? [], states: step.states ?? [] })) };
+  return {
+    ...rest,
+    to,
+    title,
+    before,
+    steps: steps.map((step) => ({
+      ...step,
+      member: step.member ?? "",
+      text: step.text ?? [],
+      states: step.states ?? [],
+    })),
+  };
 }

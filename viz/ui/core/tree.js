@@ -53,8 +53,10 @@ export class EntryTree {
     if (event.type === "txn.apply") this.#addResult(event);
     if (event.type === "config.change" && event.d?.["phase"] === "appended") {
       const names = (/** @type {unknown} */ list) => (Array.isArray(list) ? list.map(String) : []);
-      this.#addConfiguration(asNumber(event.d["index"]),
-        { voters: names(event.d["voters"]), learners: names(event.d["learners"]) });
+      this.#addConfiguration(asNumber(event.d["index"]), {
+        voters: names(event.d["voters"]),
+        learners: names(event.d["learners"]),
+      });
     }
   }
 
@@ -85,8 +87,12 @@ export class EntryTree {
     const entry = this.entries.get(d["h"]);
     const change = d["keys"]?.[0];
     if (!entry || !change) return;
-    Object.assign(entry, { op: change.deleted ? "del" : "put", key: asString(change.key),
-      val: asString(change.val), vlen: asNumber(change.vlen) });
+    Object.assign(entry, {
+      op: change.deleted ? "del" : "put",
+      key: asString(change.key),
+      val: asString(change.val),
+      vlen: asNumber(change.vlen),
+    });
   }
 
   /** @param {ClusterEvent} event */
@@ -97,9 +103,18 @@ export class EntryTree {
     for (const item of list) {
       const h = asString(item?.h);
       if (h !== "" && !this.entries.has(h)) {
-        const entry = { i: asNumber(item.i), t: asNumber(item.t), h, prev, op: asString(item.op),
-          key: asString(item.key), val: asString(item.val), vlen: asNumber(item.vlen), n: event.n,
-          at: event.at };
+        const entry = {
+          i: asNumber(item.i),
+          t: asNumber(item.t),
+          h,
+          prev,
+          op: asString(item.op),
+          key: asString(item.key),
+          val: asString(item.val),
+          vlen: asNumber(item.vlen),
+          n: event.n,
+          at: event.at,
+        };
         this.entries.set(h, entry);
         if (entry.op === "config") this.#addConfiguration(entry.i, { entry });
         if (CLIENT_OPS.includes(entry.op)) this.firstWrite = Math.min(this.firstWrite, entry.i);
@@ -140,20 +155,31 @@ export class EntryTree {
  * @param {{voters: string[], learners: string[]}} after
  */
 function describeChange(before, after) {
-  const [old, now] = [[...before.voters, ...before.learners], [...after.voters, ...after.learners]];
+  const [old, now] = [
+    [...before.voters, ...before.learners],
+    [...after.voters, ...after.learners],
+  ];
   const changes = {
     add: now.find((name) => !old.includes(name)),
     remove: old.find((name) => !now.includes(name)),
     promote: after.voters.find((name) => before.learners.includes(name)),
     demote: after.learners.find((name) => before.voters.includes(name)),
   };
-  return Object.entries(changes).find(([, name]) => name)?.join(" ") ??
-    `${now.length} ${now.length === 1 ? "member" : "members"}`;
+  return (
+    Object.entries(changes)
+      .find(([, name]) => name)
+      ?.join(" ") ?? `${now.length} ${now.length === 1 ? "member" : "members"}`
+  );
 }
 
-const OP_NAMES = new Map([["noop", "no-op"], ["open-session", "new client"],
-  ["config", "members"], ["lease-checkpoint", "lease times"],
-  ["bump-revision", "revision"], ["set-auth", "users"]]);
+const OP_NAMES = new Map([
+  ["noop", "no-op"],
+  ["open-session", "new client"],
+  ["config", "members"],
+  ["lease-checkpoint", "lease times"],
+  ["bump-revision", "revision"],
+  ["set-auth", "users"],
+]);
 
 /**
  * Returns what an entry holds, such as "user=kj" or "no-op", or "" if the entry is unknown.
@@ -202,15 +228,20 @@ export function findLostEntries(model, end) {
     /** @type {Entry[]} */
     const own = [];
     let ancestor = /** @type {Entry|undefined} */ (leaf);
-    while (ancestor && !trunkHashes.has(ancestor.h) && !seen.has(ancestor.h) &&
-      ancestor.i >= first) {
+    while (
+      ancestor &&
+      !trunkHashes.has(ancestor.h) &&
+      !seen.has(ancestor.h) &&
+      ancestor.i >= first
+    ) {
       seen.add(ancestor.h);
       own.unshift(ancestor);
       ancestor = tree.entries.get(ancestor.prev);
     }
     const winner = trunk[(own[0]?.i ?? -1) - first];
     if (!winner) continue;
-    const nodes = [...model.nodes].filter(([, node]) => own.some((item) => item.h === node.tip))
+    const nodes = [...model.nodes]
+      .filter(([, node]) => own.some((item) => item.h === node.tip))
       .map(([name]) => name);
     branches.push({ entries: own, winner, nodes });
   }

@@ -10,7 +10,7 @@
  * @param {Step[]} own One step for each of the student's commands.
  */
 export function missingDeliveries(step, own) {
-  const missing = [...step?.deliveries ?? []];
+  const missing = [...(step?.deliveries ?? [])];
   if (missing.length === 0) return null;
   for (const { deliveries } of own) {
     if (!deliveries) return null;

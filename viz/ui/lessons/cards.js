@@ -18,8 +18,13 @@ function commandButton(label, command, attributes = {}) {
 
 /** @param {(string|number)[][]} fields */
 function fieldList(fields) {
-  return el("dl", {}, ...fields.map(([name, value]) =>
-    el("div", {}, el("dt", {}, name), el("dd", {}, sanitize(value, 120)))));
+  return el(
+    "dl",
+    {},
+    ...fields.map(([name, value]) =>
+      el("div", {}, el("dt", {}, name), el("dd", {}, sanitize(value, 120))),
+    ),
+  );
 }
 
 export class Cards {
@@ -32,10 +37,17 @@ export class Cards {
     /** @type {import("./stage.js").Choice|null} */
     this.shown = null;
     this.close = smallButton("×", "close", onClose);
-    this.draft = el("input",
-      { "aria-label": "key=value", title: "a key and a value without spaces, such as x=1" });
-    Object.assign(this.draft, { value: "x=1", required: true, pattern: "[^=\\s]+(=\\S*)?",
-      spellcheck: false, autocapitalize: "off" });
+    this.draft = el("input", {
+      "aria-label": "key=value",
+      title: "a key and a value without spaces, such as x=1",
+    });
+    Object.assign(this.draft, {
+      value: "x=1",
+      required: true,
+      pattern: "[^=\\s]+(=\\S*)?",
+      spellcheck: false,
+      autocapitalize: "off",
+    });
     this.element = el("div", { class: "card", role: "group", "aria-label": "card", hidden: true });
     delegateClick(this.element, "data-command", onCommand);
   }
@@ -56,8 +68,10 @@ export class Cards {
     const message = chosen?.kind === "message" ? state.messages.find(isChosen) : undefined;
     const server = chosen?.kind === "server" ? state.servers.find(isChosen) : undefined;
     this.element.hidden = !chosen;
-    this.element.replaceChildren(...(message ? this.#describeMessage(message) : []),
-      ...(server ? this.#describeServer(server, state) : []));
+    this.element.replaceChildren(
+      ...(message ? this.#describeMessage(message) : []),
+      ...(server ? this.#describeServer(server, state) : []),
+    );
     if (isPresent) return;
     for (const buttons of this.element.querySelectorAll(".buttons")) buttons.remove();
     this.element.append(el("p", { class: "muted" }, "To act, go to the last round of this step."));
@@ -73,10 +87,18 @@ export class Cards {
 
   /** @param {import("./types.js").Message} message */
   #describeMessage({ name, from, to, title, fields, summary }) {
-    return [this.#head(title, `${from} → ${to} · ${name}`), fieldList(fields), el("p", {}, summary),
-      el("div", { class: "buttons" },
+    return [
+      this.#head(title, `${from} → ${to} · ${name}`),
+      fieldList(fields),
+      el("p", {}, summary),
+      el(
+        "div",
+        { class: "buttons" },
         commandButton("Deliver", `deliver ${name}`, { class: "primary" }),
-        commandButton("Drop", `drop ${name}`), commandButton("Duplicate", `duplicate ${name}`))];
+        commandButton("Drop", `drop ${name}`),
+        commandButton("Duplicate", `duplicate ${name}`),
+      ),
+    ];
   }
 
   /**
@@ -85,34 +107,60 @@ export class Cards {
    */
   #describeServer(server, { servers, cuts }) {
     const { name, role, term, vote, commit = 0, store = [] } = server;
-    const fields = [["currentTerm", term], ["votedFor", vote || "nobody"]];
+    const fields = [
+      ["currentTerm", term],
+      ["votedFor", vote || "nobody"],
+    ];
     const peers = servers.map((each) => each.name).filter((peer) => peer !== name);
     const isCut = (/** @type {string} */ peer) =>
       cuts.some((cut) => cut.includes(name) && cut.includes(peer));
-    const links = el("div", { class: "buttons" }, muted("Links"), ...peers.map((peer) =>
-      commandButton(peer, `${isCut(peer) ? "heal" : "cut"} ${name} ${peer}`,
-        { class: isCut(peer) ? "is-cut" : "",
-          "aria-label": `${isCut(peer) ? "heal" : "cut"} the link to ${peer}` })),
-    !peers.every(isCut) && commandButton("Cut off", `cut ${name}`),
-    peers.some(isCut) && commandButton("Reconnect", `heal ${name}`));
+    const links = el(
+      "div",
+      { class: "buttons" },
+      muted("Links"),
+      ...peers.map((peer) =>
+        commandButton(peer, `${isCut(peer) ? "heal" : "cut"} ${name} ${peer}`, {
+          class: isCut(peer) ? "is-cut" : "",
+          "aria-label": `${isCut(peer) ? "heal" : "cut"} the link to ${peer}`,
+        }),
+      ),
+      !peers.every(isCut) && commandButton("Cut off", `cut ${name}`),
+      peers.some(isCut) && commandButton("Reconnect", `heal ${name}`),
+    );
     if (role === "down") {
-      return [this.#head(name, "down; this is on its disk"), fieldList(fields),
-        el("div", { class: "buttons" }, commandButton("Restart", `start ${name}`)), links];
+      return [
+        this.#head(name, "down; this is on its disk"),
+        fieldList(fields),
+        el("div", { class: "buttons" }, commandButton("Restart", `start ${name}`)),
+        links,
+      ];
     }
     fields.push(["commitIndex", commit], ["applied", store.join(" ") || "no keys"]);
     const timer = role === "leader" ? "Fire heartbeat timer" : "Fire election timer";
-    return [this.#head(name, role), fieldList(fields),
-      el("div", { class: "buttons" }, isVoter(server) && commandButton(timer, `timeout ${name}`),
-        commandButton("Crash", `crash ${name}`)),
-      links, this.#makeRequestRow(name)];
+    return [
+      this.#head(name, role),
+      fieldList(fields),
+      el(
+        "div",
+        { class: "buttons" },
+        isVoter(server) && commandButton(timer, `timeout ${name}`),
+        commandButton("Crash", `crash ${name}`),
+      ),
+      links,
+      this.#makeRequestRow(name),
+    ];
   }
 
   /** @param {string} name */
   #makeRequestRow(name) {
-    const row = el("div", { class: "buttons request" }, this.draft,
+    const row = el(
+      "div",
+      { class: "buttons request" },
+      this.draft,
       el("button", { "data-verb": "put" }, "Write"),
       el("button", { "data-verb": "get", title: "a linearizable read" }, "Read"),
-      el("button", { "data-verb": "local_get", title: "this server’s own copy" }, "Local read"));
+      el("button", { "data-verb": "local_get", title: "this server’s own copy" }, "Local read"),
+    );
     delegateClick(row, "data-verb", (verb) => this.#request(verb, name));
     row.addEventListener("keydown", (event) => {
       if (event.key !== "Enter" || event.target !== this.draft) return;

@@ -3,8 +3,13 @@
 import { el, setAttribute, setText } from "../core/dom.js";
 
 /** @type {[number, string][]} */
-const SPEEDS =
-  [[0, "By hand"], [0.5, "½× speed"], [1, "1× speed"], [2, "2× speed"], [4, "4× speed"]];
+const SPEEDS = [
+  [0, "By hand"],
+  [0.5, "½× speed"],
+  [1, "1× speed"],
+  [2, "2× speed"],
+  [4, "4× speed"],
+];
 
 /**
  * After a choice with the mouse, passes the focus on, so that the arrow keys move in the lesson.
@@ -12,8 +17,12 @@ const SPEEDS =
  */
 export function releaseFocusAfterClick(select) {
   let isClicked = false;
-  select.addEventListener("pointerdown", () => { isClicked = true; });
-  select.addEventListener("blur", () => { isClicked = false; });
+  select.addEventListener("pointerdown", () => {
+    isClicked = true;
+  });
+  select.addEventListener("blur", () => {
+    isClicked = false;
+  });
   select.addEventListener("change", () => isClicked && select.blur());
 }
 
@@ -23,23 +32,32 @@ export class Controls {
     this.session = session;
     /** The lesson whose commands the box suggests. @type {import("./types.js").Replay|null} */
     this.outline = null;
-    this.input = el("input",
-      { "aria-label": "command", placeholder: "Type a command", list: "commands" });
+    this.input = el("input", {
+      "aria-label": "command",
+      placeholder: "Type a command",
+      list: "commands",
+    });
     Object.assign(this.input, { spellcheck: false, autocapitalize: "off" });
     this.usages = el("datalist", { id: "commands" });
     this.run = el("button", {}, "Run");
     this.position = el("span", { id: "position", class: "muted" });
     this.slider = el("input", { type: "range", "aria-label": "step" });
-    this.speed = el("select", { "aria-label": "speed" },
-      ...SPEEDS.map(([value, label]) => el("option", { value }, label)));
+    this.speed = el(
+      "select",
+      { "aria-label": "speed" },
+      ...SPEEDS.map(([value, label]) => el("option", { value }, label)),
+    );
     this.speed.value = String(session.rounds.speed);
     this.back = el("button", { title: "Left Arrow or Page Up" }, "Back");
     this.play = el("button", { title: "let time pass, and let messages arrive by themselves" });
     this.next = el("button", { id: "next", title: "Right Arrow or Page Down" });
-    this.element = el("div", { class: "controls" },
+    this.element = el(
+      "div",
+      { class: "controls" },
       el("div", { class: "command" }, this.input, this.usages, this.run),
       el("div", { class: "position" }, this.position, this.slider, this.speed),
-      el("div", { class: "moves" }, this.back, this.play, this.next));
+      el("div", { class: "moves" }, this.back, this.play, this.next),
+    );
     this.#listen();
   }
 
@@ -81,8 +99,9 @@ export class Controls {
     const pauses = key === "." ? !isIn("input") : key === " " && !isIn("input, select, button, a");
     if (pauses) return () => this.play.click();
     if (key === "ArrowLeft" || key === "PageUp") return () => this.back.click();
-    const scrolls = [document.scrollingElement, document.activeElement]
-      .some((box) => box && box.scrollHeight > box.clientHeight + 4);
+    const scrolls = [document.scrollingElement, document.activeElement].some(
+      (box) => box && box.scrollHeight > box.clientHeight + 4,
+    );
     if (scrolls || isIn("select")) return null;
     const { rounds } = this.session;
     if (key === "ArrowDown") return () => rounds.next();

@@ -21,10 +21,14 @@ const SPACING = /** @type {Record<string, number>} */ ({ send: 0.04, arrival: 0.
 function itemsOfStep(items) {
   const ended = new Set(items.filter(({ round }) => round > 0).map(({ message }) => message));
   const earlier = items.filter(({ round }) => round === 0);
-  const roles = new Map(earlier.filter(({ type }) => type === "role")
-    .map((item) => [item["node"], item]));
-  return [...roles.values(), ...earlier.filter(({ message }) => message && ended.has(message)),
-    ...items.slice(earlier.length)];
+  const roles = new Map(
+    earlier.filter(({ type }) => type === "role").map((item) => [item["node"], item]),
+  );
+  return [
+    ...roles.values(),
+    ...earlier.filter(({ message }) => message && ended.has(message)),
+    ...items.slice(earlier.length),
+  ];
 }
 
 /**
@@ -48,9 +52,19 @@ function buildScene(items, names) {
     if (round === 0 || round !== items[n - 1]?.["round"]) start = end;
     let at = Math.max(laneEnds.get(lane) ?? 0, start) + (SPACING[type] ?? 0);
     if (type === "send") {
-      arrows.set(message, { sent: n, end: -1, sentAt: at, endAt: at + 1, kind, label, lost: false,
-        from: names.indexOf(item["from"]), to: names.indexOf(item["to"]), reply: isReply(kind),
-        routine: item["is_repeated"] || (hasElection && kind.startsWith("PreVote")) });
+      arrows.set(message, {
+        sent: n,
+        end: -1,
+        sentAt: at,
+        endAt: at + 1,
+        kind,
+        label,
+        lost: false,
+        from: names.indexOf(item["from"]),
+        to: names.indexOf(item["to"]),
+        reply: isReply(kind),
+        routine: item["is_repeated"] || (hasElection && kind.startsWith("PreVote")),
+      });
     } else if (arrow) {
       if (type === "arrival") at = Math.max(at, arrow.endAt);
       Object.assign(arrow, { end: n, endAt: Math.max(at, arrow.endAt), lost: type === "loss" });
@@ -59,8 +73,14 @@ function buildScene(items, names) {
       bars.set(lane, { lane, term, role, from: at, to: Infinity, fromN: n, toN: n });
       scene.bars.push(bars.get(lane));
     } else if (type === "mark") {
-      scene.dots.push(
-        { lane, at, n, label, bad: item["is_bad"], elected: label.startsWith("leader") });
+      scene.dots.push({
+        lane,
+        at,
+        n,
+        label,
+        bad: item["is_bad"],
+        elected: label.startsWith("leader"),
+      });
     }
     laneEnds.set(lane, at);
     end = Math.max(end, at);
@@ -95,8 +115,12 @@ export class Diagram {
       this.showsEarlier = !this.showsEarlier;
       onChange();
     });
-    this.element = el("div", { class: "diagram" },
-      el("div", { class: "panel-head" }, this.title, this.toggle, this.pager), this.picture.box);
+    this.element = el(
+      "div",
+      { class: "diagram" },
+      el("div", { class: "panel-head" }, this.title, this.toggle, this.pager),
+      this.picture.box,
+    );
   }
 
   draw() {
@@ -112,8 +136,10 @@ export class Diagram {
     // The scale fits the whole step, so that it does not change in each round.
     const room = this.picture.width - LEFT - 8;
     const hopPx = clamp(room / buildScene(items, names).end, HOP_PX.min, HOP_PX.max);
-    const { scene, end } =
-      buildScene(items.filter(({ round }) => isAtEnd || round <= moment.round), names);
+    const { scene, end } = buildScene(
+      items.filter(({ round }) => isAtEnd || round <= moment.round),
+      names,
+    );
     const span = room / hopPx + 0.01;
     const latestStart = Math.max(end - span, 0);
     this.offset = clamp(this.offset, 0, latestStart);
@@ -123,16 +149,28 @@ export class Diagram {
     this.later.disabled = this.offset === 0;
     const isShown = (/** @type {number} */ at) => at >= start && at <= start + span;
     const shown = {
-      bars: scene.bars.map((bar) => ({ ...bar, to: Math.min(bar.to, start + span) }))
+      bars: scene.bars
+        .map((bar) => ({ ...bar, to: Math.min(bar.to, start + span) }))
         .filter(({ from }) => from <= start + span),
       dots: scene.dots.filter(({ at }) => isShown(at)),
-      arrows: scene.arrows.filter(({ sentAt, endAt }) => endAt >= start && sentAt <= start + span)
+      arrows: scene.arrows
+        .filter(({ sentAt, endAt }) => endAt >= start && sentAt <= start + span)
         .map((arrow) => (isShown(arrow.sentAt + 0.5) ? arrow : { ...arrow, label: "" })),
     };
-    const lanes = { names, halted: [], boundaries: [],
-      yOf: laneHeights(names.length, this.picture) };
-    const { texts } = paintScene(context, shown, lanes, (at) => LEFT + (at - start) * hopPx,
-      this.picture, { cursorEnd: Infinity, chain: [] });
+    const lanes = {
+      names,
+      halted: [],
+      boundaries: [],
+      yOf: laneHeights(names.length, this.picture),
+    };
+    const { texts } = paintScene(
+      context,
+      shown,
+      lanes,
+      (at) => LEFT + (at - start) * hopPx,
+      this.picture,
+      { cursorEnd: Infinity, chain: [] },
+    );
     this.picture.describe(`message diagram of ${names.length} servers: ${texts.join("; ")}`);
   }
 }

@@ -17,13 +17,21 @@ export class ExerciseBox {
     this.unfolded = "";
     this.title = el("h2");
     this.status = el("div", { class: "status", "aria-live": "polite" });
-    this.toggles = [el("button", { "data-unfold": "reasons" }, "It cannot"),
-      el("button", { "data-unfold": "hint" }, "Hint")];
+    this.toggles = [
+      el("button", { "data-unfold": "reasons" }, "It cannot"),
+      el("button", { "data-unfold": "hint" }, "Hint"),
+    ];
     this.solution = el("button", {}, "Solution");
     this.buttons = el("div", { class: "buttons" }, ...this.toggles, this.solution);
     this.details = el("div", { class: "details" });
-    this.element = el("div", { class: "predict goal", role: "group", "aria-label": "exercise" },
-      this.title, this.status, this.buttons, this.details);
+    this.element = el(
+      "div",
+      { class: "predict goal", role: "group", "aria-label": "exercise" },
+      this.title,
+      this.status,
+      this.buttons,
+      this.details,
+    );
     this.solution.addEventListener("click", () => void session.playStep(2));
     delegateClick(this.buttons, "data-unfold", (part) => {
       this.unfolded = this.unfolded === part ? "" : part;
@@ -51,7 +59,8 @@ export class ExerciseBox {
     this.key = key;
     this.status.replaceChildren(
       ...exercise.goal.map((text) => el("p", {}, el("b", {}, `${sanitize(text, 200)}.`))),
-      ...(unfolded === "" ? describeResult(isMet, reason) : []));
+      ...(unfolded === "" ? describeResult(isMet, reason) : []),
+    );
     setText(this.title, step > 1 ? "A solution" : "Can this happen?");
     setText(this.solution, this.session.isSolved ? "Explanation" : "Solution");
     this.buttons.hidden = step > 1;
@@ -61,8 +70,10 @@ export class ExerciseBox {
       toggle.ariaExpanded = String(part === unfolded);
       toggle.hidden = isMet || (part === "hint" && exercise.hint === "");
     }
-    this.details.replaceChildren(...(unfolded === "hint" ? paragraphs(exercise.hint) : []),
-      ...(unfolded === "reasons" ? offerReasons(exercise) : []));
+    this.details.replaceChildren(
+      ...(unfolded === "hint" ? paragraphs(exercise.hint) : []),
+      ...(unfolded === "reasons" ? offerReasons(exercise) : []),
+    );
   }
 }
 
@@ -73,13 +84,19 @@ export class ExerciseBox {
 function describeResult(isMet, reason) {
   if (isMet) return [verdict(true, "It has happened.")];
   if (!reason) return [];
-  return [el("p", { class: "aside" }, "Your answer: it cannot. ", ...markUp(reason.text)),
-    verdict(reason.is_right,
-      reason.is_right ? "That is right." : "Either it can, or the reason is another.")];
+  return [
+    el("p", { class: "aside" }, "Your answer: it cannot. ", ...markUp(reason.text)),
+    verdict(
+      reason.is_right,
+      reason.is_right ? "That is right." : "Either it can, or the reason is another.",
+    ),
+  ];
 }
 
 /** @param {Exercise} exercise */
 function offerReasons({ reasons }) {
-  return [el("p", {}, "Why not?"),
-    ...reasons.map(({ text }, i) => el("button", { "data-reason": i }, ...markUp(text)))];
+  return [
+    el("p", {}, "Why not?"),
+    ...reasons.map(({ text }, i) => el("button", { "data-reason": i }, ...markUp(text))),
+  ];
 }

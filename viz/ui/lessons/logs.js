@@ -18,15 +18,18 @@ const COLUMNS_MIN = 4;
 /** @typedef {{name: string, labelOf: Labeler, termPx: number}} CellStyle */
 
 /** @type {Labeler} */
-const fullLabel = (entry) => sanitize(entry ? entry.change ?? entry.content : "snap", LABEL_MAX);
+const fullLabel = (entry) => sanitize(entry ? (entry.change ?? entry.content) : "snap", LABEL_MAX);
 
 /** The term is beside the label. @type {CellStyle} */
 const WIDE = { name: "wide", labelOf: fullLabel, termPx: 23 };
 /** The term is above the label. @type {CellStyle} */
 const STACKED = { name: "stacked", labelOf: fullLabel, termPx: 0 };
 /** Only a change of membership has a label. @type {CellStyle} */
-const NARROW =
-  { name: "narrow", labelOf: (entry) => sanitize(entry?.change, LABEL_MAX), termPx: 0 };
+const NARROW = {
+  name: "narrow",
+  labelOf: (entry) => sanitize(entry?.change, LABEL_MAX),
+  termPx: 0,
+};
 
 export class Logs {
   /**
@@ -48,11 +51,29 @@ export class Logs {
     this.later = smallButton("›", "later indexes", pageBy(-COLUMNS_MIN));
     this.pager = el("span", { class: "tail" }, this.earlier, this.later);
     this.knower = muted();
-    this.progress = el("p", { class: "key progress" }, this.knower,
-      legendItem("match", "confirmed (matchIndex)"), legendItem("next", "to send (nextIndex)"));
-    this.element = el("div", { class: "logs" }, panelHead("Logs", el("span", { class: "key" },
-      legendItem("solid", "known to be committed"), legendItem("dashed", "not yet")), this.pager),
-    this.table.element, this.progress);
+    this.progress = el(
+      "p",
+      { class: "key progress" },
+      this.knower,
+      legendItem("match", "confirmed (matchIndex)"),
+      legendItem("next", "to send (nextIndex)"),
+    );
+    this.element = el(
+      "div",
+      { class: "logs" },
+      panelHead(
+        "Logs",
+        el(
+          "span",
+          { class: "key" },
+          legendItem("solid", "known to be committed"),
+          legendItem("dashed", "not yet"),
+        ),
+        this.pager,
+      ),
+      this.table.element,
+      this.progress,
+    );
   }
 
   draw() {
@@ -63,7 +84,8 @@ export class Logs {
     const { servers } = moment.state;
     // The columns also fit the end of the step, so that they do not move in each round.
     const { first, labelOf } = this.#layOut(servers, [...servers, ...replay.servers]);
-    const [leader] = servers.filter(({ role }) => role === "leader")
+    const [leader] = servers
+      .filter(({ role }) => role === "leader")
       .sort((a, b) => b.term - a.term);
     setText(this.knower, `${leader?.name}:`);
     this.progress.classList.toggle("empty", !leader);
@@ -91,12 +113,19 @@ export class Logs {
   #layOut(shown, measured) {
     const room = sizeOf(this.element).width / stageZoom() - NAME_PX;
     // The column after the last entry has the mark of nextIndex.
-    const end = Math.max(...measured.map(({ base, entries }) => base + entries.length + 1),
-      COLUMNS_MIN);
-    const style = [WIDE, STACKED]
-      .find((each) => fitColumns(measured, end, room, each).length === end) ?? NARROW;
-    const startCount =
-      fitColumns(measured, Math.min(end, Math.floor(room / CELL_PX.term)), room, style).length;
+    const end = Math.max(
+      ...measured.map(({ base, entries }) => base + entries.length + 1),
+      COLUMNS_MIN,
+    );
+    const style =
+      [WIDE, STACKED].find((each) => fitColumns(measured, end, room, each).length === end) ??
+      NARROW;
+    const startCount = fitColumns(
+      measured,
+      Math.min(end, Math.floor(room / CELL_PX.term)),
+      room,
+      style,
+    ).length;
     this.offset = clamp(this.offset, 0, end - Math.max(startCount, 1));
     const widths = fitColumns(measured, end - this.offset, room, style);
     const first = end - this.offset - widths.length + 1;
@@ -154,12 +183,20 @@ function fitColumns(servers, last, room, { labelOf, termPx }) {
  */
 function describeCell({ base, entries, commit = 0 }, index, labelOf) {
   if (index <= base) {
-    return { marks: ["compacted"], term: 0, content: labelOf(null),
-      title: `entry ${index} was replaced by a snapshot` };
+    return {
+      marks: ["compacted"],
+      term: 0,
+      content: labelOf(null),
+      title: `entry ${index} was replaced by a snapshot`,
+    };
   }
   const entry = entries[index - base - 1];
   if (!entry) return { marks: [], term: 0, content: "", title: null };
   const state = index <= commit ? "committed" : "appended";
-  return { marks: [`t${termColor(entry.term)}`, state], term: entry.term, content: labelOf(entry),
-    title: `entry ${index} of term ${entry.term}: ${sanitize(entry.details, 120)}` };
+  return {
+    marks: [`t${termColor(entry.term)}`, state],
+    term: entry.term,
+    content: labelOf(entry),
+    title: `entry ${index} of term ${entry.term}: ${sanitize(entry.details, 120)}`,
+  };
 }

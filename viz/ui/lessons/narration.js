@@ -18,18 +18,35 @@ export class Narration {
     this.guesses = new WeakMap();
     this.source = el("p", { class: "muted" });
     this.title = el("h1");
-    this.origin = el("p", { id: "origin", class: "level-warn" },
-      "Not from the course: a link or a file has brought its own script.");
+    this.origin = el(
+      "p",
+      { id: "origin", class: "level-warn" },
+      "Not from the course: a link or a file has brought its own script.",
+    );
     this.body = el("div", { class: "prose", "aria-live": "polite" });
     this.exercise = new ExerciseBox(session);
     this.notes = el("div", { class: "prose notes" });
     this.own = el("p", { id: "own", class: "muted" });
     this.error = el("p", { id: "error", class: "error", role: "alert" });
     this.controls = new Controls(session);
-    this.text = el("div", { class: "lesson-text", tabindex: 0 }, this.source, this.title,
-      this.origin, this.body, el("div", { class: "prose" }, this.exercise.element), this.notes);
-    this.element = el("section", { class: "narration", "aria-label": "lesson" },
-      this.text, this.own, this.error, this.controls.element);
+    this.text = el(
+      "div",
+      { class: "lesson-text", tabindex: 0 },
+      this.source,
+      this.title,
+      this.origin,
+      this.body,
+      el("div", { class: "prose" }, this.exercise.element),
+      this.notes,
+    );
+    this.element = el(
+      "section",
+      { class: "narration", "aria-label": "lesson" },
+      this.text,
+      this.own,
+      this.error,
+      this.controls.element,
+    );
     delegateClick(this.body, "data-answer", (answer) => {
       const step = session.outline?.steps[session.step];
       if (step) this.guesses.set(step, Number(answer));
@@ -71,14 +88,20 @@ export class Narration {
     const note = (isOpen ? previous : present)?.note ?? "";
     this.notes.replaceChildren(...paragraphs(note, "aside"));
     if (isOpen) {
-      return this.body.replaceChildren(...paragraphs(previous?.text ?? ""),
-        makeQuestion(present, this.#makeAnswers(present, true)));
+      return this.body.replaceChildren(
+        ...paragraphs(previous?.text ?? ""),
+        makeQuestion(present, this.#makeAnswers(present, true)),
+      );
     }
     const asks = following?.question && isPlayed && !isExperiment;
     const offer = el("p", { class: "aside" }, "Or click the messages to deliver them.");
-    this.body.replaceChildren(...this.#describeGuess(present), ...paragraphs(present?.text ?? ""),
-      ...(asks ? [makeQuestion(following, this.#makeAnswers(following, false), missing && offer)]
-        : []));
+    this.body.replaceChildren(
+      ...this.#describeGuess(present),
+      ...paragraphs(present?.text ?? ""),
+      ...(asks
+        ? [makeQuestion(following, this.#makeAnswers(following, false), missing && offer)]
+        : []),
+    );
     if (commands.length > 0) return;
     // In a narrow window, the whole page scrolls.
     this.text.scrollTo(0, 0);
@@ -90,13 +113,20 @@ export class Narration {
    * @param {boolean} isClosed
    */
   #makeAnswers(step, isClosed) {
-    return el("div", { class: "buttons" }, ...step.answers.map(({ text }, i) => {
-      const isChosen = isClosed && this.guesses.get(step) === i;
-      const button = el("button", { "data-answer": i, class: isChosen ? "chosen" : null },
-        sanitize(text, 200));
-      button.disabled = isClosed;
-      return button;
-    }));
+    return el(
+      "div",
+      { class: "buttons" },
+      ...step.answers.map(({ text }, i) => {
+        const isChosen = isClosed && this.guesses.get(step) === i;
+        const button = el(
+          "button",
+          { "data-answer": i, class: isChosen ? "chosen" : null },
+          sanitize(text, 200),
+        );
+        button.disabled = isClosed;
+        return button;
+      }),
+    );
   }
 
   /** @param {Step|undefined} step */
@@ -113,6 +143,11 @@ export class Narration {
  * @param {...(HTMLElement|null)} rest
  */
 function makeQuestion({ question }, ...rest) {
-  return el("div", { class: "predict", role: "group", "aria-label": "predict" },
-    el("h2", {}, "Predict"), el("p", {}, ...markUp(question)), ...rest);
+  return el(
+    "div",
+    { class: "predict", role: "group", "aria-label": "predict" },
+    el("h2", {}, "Predict"),
+    el("p", {}, ...markUp(question)),
+    ...rest,
+  );
 }

@@ -34,9 +34,20 @@ export function startLessons(engine) {
   const diagram = new Diagram(rounds, draw);
   const invariants = new Invariants(byId("invariants"));
   const course = /** @type {HTMLSelectElement} */ (byId("course"));
-  byId("main").replaceChildren(el("div", { class: "views" }, narration.element, stage.element,
-    el("section", { class: "stage-logs", "aria-label": "logs and messages" },
-      logs.element, diagram.element)));
+  byId("main").replaceChildren(
+    el(
+      "div",
+      { class: "views" },
+      narration.element,
+      stage.element,
+      el(
+        "section",
+        { class: "stage-logs", "aria-label": "logs and messages" },
+        logs.element,
+        diagram.element,
+      ),
+    ),
+  );
 
   function draw() {
     const { lesson, replay } = session;

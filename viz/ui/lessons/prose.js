@@ -10,11 +10,14 @@ const TEXT_MAX = 4000;
  * @param {string} text
  */
 export function markUp(text) {
-  return sanitize(text, TEXT_MAX).split(/(\*\*.+?\*\*|`.+?`)/).map((part, i) => {
-    if (i % 2 === 0) return part;
-    return part.startsWith("`") ? el("code", {}, part.slice(1, -1))
-      : el("b", {}, part.slice(2, -2));
-  });
+  return sanitize(text, TEXT_MAX)
+    .split(/(\*\*.+?\*\*|`.+?`)/)
+    .map((part, i) => {
+      if (i % 2 === 0) return part;
+      return part.startsWith("`")
+        ? el("code", {}, part.slice(1, -1))
+        : el("b", {}, part.slice(2, -2));
+    });
 }
 
 /**
@@ -22,7 +25,9 @@ export function markUp(text) {
  * @param {string|null} [className]
  */
 export function paragraphs(text, className = null) {
-  return text.split("\n\n").filter((each) => each !== "")
+  return text
+    .split("\n\n")
+    .filter((each) => each !== "")
     .map((each) => el("p", { class: className }, ...markUp(each)));
 }
 
@@ -31,6 +36,10 @@ export function paragraphs(text, className = null) {
  * @param {string} text
  */
 export function verdict(isRight, text) {
-  return el("p", { class: `guess level-${isRight ? "ok" : "warn"}` },
-    icon(isRight ? "check" : "cross"), text);
+  return el(
+    "p",
+    { class: `guess level-${isRight ? "ok" : "warn"}` },
+    icon(isRight ? "check" : "cross"),
+    text,
+  );
 }

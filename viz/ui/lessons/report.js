@@ -10,10 +10,20 @@ const RESULT_LEVELS = { "": "wait", refused: "bad", unknown: "warn" };
 
 /** @param {import("./types.js").Call} call */
 function describeCall({ request, node, result, reason, is_stale: isStale }) {
-  const level = isStale ? "warn" : RESULT_LEVELS[result] ?? "ok";
-  return el("li", {}, el("span", {}, `Client at ${node}: ${sanitize(request, 40)}`), " ",
-    el("span", {}, el("b", { class: `level-${level}` }, sanitize(result, 40) || "waiting"), " ",
-      muted(isStale ? "stale" : sanitize(reason, 400))));
+  const level = isStale ? "warn" : (RESULT_LEVELS[result] ?? "ok");
+  return el(
+    "li",
+    {},
+    el("span", {}, `Client at ${node}: ${sanitize(request, 40)}`),
+    " ",
+    el(
+      "span",
+      {},
+      el("b", { class: `level-${level}` }, sanitize(result, 40) || "waiting"),
+      " ",
+      muted(isStale ? "stale" : sanitize(reason, 400)),
+    ),
+  );
 }
 
 export class Report {
@@ -30,10 +40,13 @@ export class Report {
     this.pager = el("span", { class: "tail" }, this.earlier, this.later, this.skip);
     this.sentences = el("ol", { id: "sentences" });
     this.calls = el("ol", { id: "requests" });
-    this.element = el("div", { class: "report" },
+    this.element = el(
+      "div",
+      { class: "report" },
       el("div", { class: "panel-head" }, this.title, this.pager),
       el("div", { class: "scrolls", tabindex: 0, "aria-live": "polite" }, this.sentences),
-      el("div", { class: "scrolls calls", tabindex: 0 }, this.calls));
+      el("div", { class: "scrolls calls", tabindex: 0 }, this.calls),
+    );
   }
 
   draw() {
@@ -53,7 +66,8 @@ export class Report {
     const before = isRecent ? previous.sentences : [];
     this.sentences.replaceChildren(
       ...before.map((text) => el("li", { class: "muted" }, sanitize(text, 300))),
-      ...state.sentences.map((text) => el("li", {}, sanitize(text, 300))));
+      ...state.sentences.map((text) => el("li", {}, sanitize(text, 300))),
+    );
     this.calls.replaceChildren(...state.calls.map(describeCall));
     for (const { parentElement: box } of [this.sentences, this.calls]) {
       box?.scrollTo(0, box.scrollHeight);

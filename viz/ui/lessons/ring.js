@@ -16,8 +16,10 @@ const START = 0.25;
 /** The ring is laid out for at most this width at zoom 1, so that no label is beside a server. */
 const WIDTH_PX_MAX = 490;
 /** The sizes for RingLayout. A label has two lines, and a phone's ring is low. */
-const SIZES = { high: { radius: 30, labelHeight: 44, margin: 34, stretch: 1.25 },
-  low: { radius: 20, labelHeight: 42, margin: 44, stretch: 2 } };
+const SIZES = {
+  high: { radius: 30, labelHeight: 44, margin: 34, stretch: 1.25 },
+  low: { radius: 20, labelHeight: 42, margin: 44, stretch: 2 },
+};
 const LOW_PX = 300;
 
 /** @typedef {import("./types.js").State} State */
@@ -39,12 +41,14 @@ export function isVoter({ role }) {
  * @returns {import("../core/types.js").ClusterState}
  */
 function toClusterState({ servers, cuts }) {
-  const nodes = Object.fromEntries(servers.map((server) => {
-    const cutCount = cuts.filter((cut) => cut.includes(server.name)).length;
-    let state = cutCount > 0 && cutCount === servers.length - 1 ? "cut off" : "";
-    if (server.role === "down") state = "down";
-    return [server.name, { ...server, state, leader: server.is_removed ? "" : server.leader }];
-  }));
+  const nodes = Object.fromEntries(
+    servers.map((server) => {
+      const cutCount = cuts.filter((cut) => cut.includes(server.name)).length;
+      let state = cutCount > 0 && cutCount === servers.length - 1 ? "cut off" : "";
+      if (server.role === "down") state = "down";
+      return [server.name, { ...server, state, leader: server.is_removed ? "" : server.leader }];
+    }),
+  );
   const faults = cuts.map(([a, b]) => ({ kind: "partition", cut: true, nodes: [a], peer: b }));
   return /** @type {any} */ ({ nodes, faults });
 }
@@ -68,8 +72,9 @@ function remarkOf({ name, role, vote, is_removed: isRemoved }, trouble) {
  * @param {Server[]} servers
  */
 function hasOpenVote({ vote, term }, servers) {
-  return servers.some((each) =>
-    each.name === vote && each.term === term && each.role === "candidate");
+  return servers.some(
+    (each) => each.name === vote && each.term === term && each.role === "candidate",
+  );
 }
 
 /**
@@ -78,10 +83,12 @@ function hasOpenVote({ vote, term }, servers) {
  * @param {RingLayout} layout
  */
 function voteLines(servers, { places }) {
-  return servers.filter((server) => hasOpenVote(server, servers)).flatMap(({ name, vote }) => {
-    const [from, to] = [places.get(name), places.get(vote)];
-    return from && to ? [{ style: "ballot", from, to }] : [];
-  });
+  return servers
+    .filter((server) => hasOpenVote(server, servers))
+    .flatMap(({ name, vote }) => {
+      const [from, to] = [places.get(name), places.get(vote)];
+      return from && to ? [{ style: "ballot", from, to }] : [];
+    });
 }
 
 /**
@@ -163,8 +170,13 @@ export class Ring {
     this.#createNodes(names);
     const state = toClusterState(moment.state);
     const [size, zoom] = [sizeOf(this.element), stageZoom()];
-    const layout = new RingLayout(names, sidesOf(names, state.faults), size, zoom,
-      size.height < LOW_PX ? SIZES.low : SIZES.high);
+    const layout = new RingLayout(
+      names,
+      sidesOf(names, state.faults),
+      size,
+      zoom,
+      size.height < LOW_PX ? SIZES.low : SIZES.high,
+    );
     this.element.classList.toggle("crowded", layout.radius < 25 * zoom);
     this.element.classList.toggle("many", names.length > 5);
     for (const server of servers) {
@@ -177,8 +189,14 @@ export class Ring {
       return from && to ? [{ style: "route", from, to }] : [];
     });
     const partitions = layout.partitions.map(([from, to]) => ({ style: "partition", from, to }));
-    this.lines.replaceChildren(...[...routes, ...linkLines(state, layout),
-      ...voteLines(servers, layout), ...partitions].flatMap(drawLine));
+    this.lines.replaceChildren(
+      ...[
+        ...routes,
+        ...linkLines(state, layout),
+        ...voteLines(servers, layout),
+        ...partitions,
+      ].flatMap(drawLine),
+    );
     const known = this.buttons;
     this.#createButtons(messages, chosen, due);
     this.#placeButtons(messages, latencyUs, layout);
@@ -216,8 +234,12 @@ export class Ring {
     for (const [name, { element }] of this.nodes) {
       element.addEventListener("click", () => this.onChoose({ kind: "server", name }));
     }
-    this.element.replaceChildren(this.lines,
-      ...[...this.nodes.values()].map(({ element }) => element), this.messages, this.flights);
+    this.element.replaceChildren(
+      this.lines,
+      ...[...this.nodes.values()].map(({ element }) => element),
+      this.messages,
+      this.flights,
+    );
   }
 
   /**
@@ -284,8 +306,12 @@ export class Ring {
     for (const { name, from, to } of flightMs > 0 ? sent : []) {
       const [a, b] = [places.get(from), places.get(to)];
       if (!a || !b) continue;
-      this.buttons.get(name)?.animate([{ ...positionAt(a, b, 0, zoom), opacity: 0, offset: 0 }],
-        { duration: flightMs / 3, easing: "ease-out" });
+      this.buttons
+        .get(name)
+        ?.animate([{ ...positionAt(a, b, 0, zoom), opacity: 0, offset: 0 }], {
+          duration: flightMs / 3,
+          easing: "ease-out",
+        });
     }
     this.flights.replaceChildren();
     for (const flight of flights.slice(0, MESSAGES_SHOWN)) this.#fly(flight, flightMs, layout);
@@ -310,12 +336,19 @@ export class Ring {
     const length = Math.hypot(to.x - from.x, to.y - from.y);
     const { left, top } =
       this.buttons.get(message.name)?.style ?? positionAt(from, to, radius, zoom);
-    const end = positionAt(from, to,
-      isLost && isNew ? length * layout.crossing(from, to) : length - radius, zoom);
+    const end = positionAt(
+      from,
+      to,
+      isLost && isNew ? length * layout.crossing(from, to) : length - radius,
+      zoom,
+    );
     // A request and its reply can share a round of heartbeats.
     const duration = isNew && !isLost ? durationMs / 2 : durationMs;
     const delay = isReply(message.kind) ? durationMs - duration : 0;
-    element.animate([{ left, top, opacity: 1 }, { ...end, opacity: 1, offset: 0.9 }, { ...end }],
-      { duration, delay, easing: "ease-in-out" });
+    element.animate([{ left, top, opacity: 1 }, { ...end, opacity: 1, offset: 0.9 }, { ...end }], {
+      duration,
+      delay,
+      easing: "ease-in-out",
+    });
   }
 }

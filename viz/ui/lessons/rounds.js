@@ -30,13 +30,19 @@ const STAY_MS = { min: 500, perCharacter: 18, max: 3500 };
  * @returns {Flight[]}
  */
 function flightsOf({ diagram }, round) {
-  const sends = new Map(diagram.filter(({ type }) => type === "send")
-    .map((send) => [send["message"], send]));
+  const sends = new Map(
+    diagram.filter(({ type }) => type === "send").map((send) => [send["message"], send]),
+  );
   return diagram.flatMap(({ type, message, round: endRound }) => {
     const send = sends.get(message);
     if (!send || type === "send" || endRound !== round) return [];
-    return [{ message: /** @type {any} */ ({ ...send, name: `m${message}` }),
-      isLost: type === "loss", isNew: send["round"] === round }];
+    return [
+      {
+        message: /** @type {any} */ ({ ...send, name: `m${message}` }),
+        isLost: type === "loss",
+        isNew: send["round"] === round,
+      },
+    ];
   });
 }
 
@@ -125,7 +131,10 @@ export class Rounds {
     const isLate = (/** @type {Flight} */ { isLost, isNew }) => isLost && isNew;
     const arrive = () => this.#arrive(flights.filter(isLate), flights);
     if (flights.every(isLate) || !this.allowsMotion()) return arrive();
-    this.#setMoment(this.round - 1, flights.filter((flight) => !isLate(flight)));
+    this.#setMoment(
+      this.round - 1,
+      flights.filter((flight) => !isLate(flight)),
+    );
     this.#timer = setTimeout(arrive, this.moment?.flightMs);
     this.onChange();
   }
@@ -158,7 +167,9 @@ export class Rounds {
    */
   #stayMs(flights) {
     const { sentences = [] } = this.moment?.state ?? {};
-    const isQuick = sentences.length === 1 && flights.length > 0 &&
+    const isQuick =
+      sentences.length === 1 &&
+      flights.length > 0 &&
       flights.every(({ message }) => message.kind === "PreVote");
     const readingMs = isQuick ? 0 : STAY_MS.perCharacter * sentences.join().length;
     return Math.min(STAY_MS.min + readingMs, STAY_MS.max) / (this.speed || 1);

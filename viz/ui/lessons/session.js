@@ -103,7 +103,8 @@ export class Session {
 
   /** Returns the script that leads to a position, by default the present one. */
   script(step = this.step, commands = this.commands) {
-    const lines = (this.lesson?.text ?? "").split("\n")
+    const lines = (this.lesson?.text ?? "")
+      .split("\n")
       .slice(0, this.outline?.steps[step - 1]?.last_line ?? 0);
     const text = lines.join("\n").trimEnd().replace(EXPECTED_OUTPUT, "");
     return `${[text, ...commands].join("\n\n")}\n`;
@@ -134,8 +135,10 @@ export class Session {
       // A course site may have escaped the link twice.
       const fields = new URLSearchParams(fragment.slice(1).replaceAll("&amp;", "&"));
       const [id, text] = [fields.get("lesson"), fields.get("script")];
-      const lesson = text === null
-        ? this.lessons.find((each) => id === null || each.id === id) : { id: "", text };
+      const lesson =
+        text === null
+          ? this.lessons.find((each) => id === null || each.id === id)
+          : { id: "", text };
       if (!lesson) throw new Error(`There is no lesson “${id}”. Choose one from the list.`);
       await this.#open(lesson, Math.floor(Number(fields.get("step"))) || 1, fields.getAll("do"));
     });
@@ -164,8 +167,11 @@ export class Session {
 
   /** Undoes the student's last command or, if there is none, a step of the lesson. */
   back() {
-    return this.#change(() => (this.commands.length > 0
-      ? this.#moveTo(this.step, this.commands.slice(0, -1)) : this.#moveTo(this.step - 1, [])));
+    return this.#change(() =>
+      this.commands.length > 0
+        ? this.#moveTo(this.step, this.commands.slice(0, -1))
+        : this.#moveTo(this.step - 1, []),
+    );
   }
 
   /** @param {string} command */

@@ -77,16 +77,25 @@ function initOpen(session) {
   const box = el("textarea", { "aria-label": "link or script" });
   const accept = el("button", { class: "primary" }, "Open this text");
   const problem = el("p", { class: "error", role: "alert" });
-  const dialog = createDialog("Open", el("p", {}, "Paste a link or a script, or choose a file."),
-    box, problem, el("div", { class: "buttons" }, accept, choose), file);
+  const dialog = createDialog(
+    "Open",
+    el("p", {}, "Paste a link or a script, or choose a file."),
+    box,
+    problem,
+    el("div", { class: "buttons" }, accept, choose),
+    file,
+  );
   document.body.append(dialog);
 
   function openText() {
     const text = box.value.trim();
     const fragment = findFragment(text);
     if (!fragment && !/\n|^\w+ /.test(text)) {
-      return setText(problem, "This is neither a script nor a link from Copy link, which has " +
-        "#lesson= or #script= in it. Paste all of it.");
+      return setText(
+        problem,
+        "This is neither a script nor a link from Copy link, which has " +
+          "#lesson= or #script= in it. Paste all of it.",
+      );
     }
     dialog.close();
     void (fragment ? session.load(fragment) : session.open({ id: "", text }));

@@ -21,14 +21,21 @@ export class Stage {
     /** True if the choice has interrupted Play, which continues after the card's command. */
     this.resumesPlay = false;
     this.ring = new Ring((choice) => void this.#choose(choice));
-    this.cards = new Cards((command) => void this.#run(command), () => this.#close());
+    this.cards = new Cards(
+      (command) => void this.#run(command),
+      () => this.#close(),
+    );
     this.report = new Report(session);
     this.count = el("span");
     this.deliverAll = el("button", {}, "Deliver all");
     this.clock = el("span", { id: "clock", class: "tail muted" });
-    this.element = el("section", { class: "stage-nodes", "aria-label": "servers" },
+    this.element = el(
+      "section",
+      { class: "stage-nodes", "aria-label": "servers" },
       el("div", { class: "panel-head" }, this.count, this.deliverAll, this.clock),
-      this.ring.element, el("div", { class: "dock" }, this.report.element, this.cards.element));
+      this.ring.element,
+      el("div", { class: "dock" }, this.report.element, this.cards.element),
+    );
     this.deliverAll.addEventListener("click", () => void session.run("deliver *>*"));
     document.addEventListener("keydown", ({ key }) => key === "Escape" && this.#close());
   }
@@ -41,7 +48,7 @@ export class Stage {
     // A student who has just acted wants to act again, but one who watches wants to look closer.
     const isActing =
       rounds.isRunning && this.session.commands.length > 0 && choice.kind === "server";
-    if (!rounds.isAtEnd) rounds.goTo(isActing ? rounds.last : rounds.moment?.round ?? 0);
+    if (!rounds.isAtEnd) rounds.goTo(isActing ? rounds.last : (rounds.moment?.round ?? 0));
     if (this.chosen?.kind === choice.kind && this.chosen.name === choice.name) return this.#close();
     this.chosen = { ...choice, in: rounds.moment?.state };
     this.onChange();
@@ -74,8 +81,12 @@ export class Stage {
     this.deliverAll.disabled = replay.messages.length === 0 || rounds.round < rounds.last;
     setText(this.clock, `${Math.floor(state.time_us / 1000).toLocaleString("en")} ms`);
     this.element.classList.toggle("playing", isPlaying);
-    this.ring.draw(moment, { chosen: this.chosen, latencyUs: replay.latency_us,
-      due: rounds.isAtEnd ? missing ?? [] : [], emerges: !isPlaying });
+    this.ring.draw(moment, {
+      chosen: this.chosen,
+      latencyUs: replay.latency_us,
+      due: rounds.isAtEnd ? (missing ?? []) : [],
+      emerges: !isPlaying,
+    });
     this.cards.draw(state, this.chosen, rounds.isAtEnd);
     this.report.element.hidden = this.chosen !== null;
     this.report.draw();

@@ -15,8 +15,11 @@ const HEIGHT_PX = 150;
 const COLORS = 5;
 const DASHES = [[], [8, 4], [2, 3]];
 const BINARY_STEPS = Array.from({ length: 50 }, (_, power) => 2 ** power);
-const DECIMAL_STEPS = Array.from({ length: 14 }, (_, power) => 10 ** power)
-  .flatMap((step) => [step, 2 * step, 5 * step]);
+const DECIMAL_STEPS = Array.from({ length: 14 }, (_, power) => 10 ** power).flatMap((step) => [
+  step,
+  2 * step,
+  5 * step,
+]);
 
 /** @typedef {import("../core/series.js").Unit} Unit */
 /**
@@ -62,9 +65,18 @@ export class Chart {
     if (key === this.key) return this.plot?.setData(data);
     this.key = key;
     this.values = members.map(() => el("b"));
-    this.legend.replaceChildren(...members.map((name, i) => el("li", {},
-      el("i", { class: `m${i % COLORS} dash${Math.floor(i / COLORS)}` }), bdi(name, 24), " ",
-      this.values[i])));
+    this.legend.replaceChildren(
+      ...members.map((name, i) =>
+        el(
+          "li",
+          {},
+          el("i", { class: `m${i % COLORS} dash${Math.floor(i / COLORS)}` }),
+          bdi(name, 24),
+          " ",
+          this.values[i],
+        ),
+      ),
+    );
     this.plot?.destroy();
     this.plot = new uPlot(this.#options(members, width), data, this.box);
   }
@@ -75,22 +87,48 @@ export class Chart {
    * @returns {uPlot.Options}
    */
   #options(members, width) {
-    const axis = { font: FONT, stroke: themeColor("muted"), ticks: { show: false },
-      grid: { stroke: themeColor("line"), width: 1 } };
+    const axis = {
+      font: FONT,
+      stroke: themeColor("muted"),
+      ticks: { show: false },
+      grid: { stroke: themeColor("line"), width: 1 },
+    };
     return {
-      width, height: HEIGHT_PX, padding: [14, 24, 0, 0], legend: { show: false },
+      width,
+      height: HEIGHT_PX,
+      padding: [14, 24, 0, 0],
+      legend: { show: false },
       cursor: { y: false, sync: { key: "metrics" }, drag: { x: false, y: false } },
       scales: { y: { range: (_, __, max) => [0, Math.max(max * 1.1, 1)] } },
       axes: [
-        { ...axis, size: 24, space: 72,
-          values: (_, seconds) => seconds.map((second) => clockTime(second * 1000)) },
-        { ...axis, size: 60, space: 24, incrs: this.unit === "bytes" ? BINARY_STEPS : DECIMAL_STEPS,
-          values: (_, ticks) => ticks.map((tick) => (tick ? formatValue(tick, this.unit) : "0")) },
+        {
+          ...axis,
+          size: 24,
+          space: 72,
+          values: (_, seconds) => seconds.map((second) => clockTime(second * 1000)),
+        },
+        {
+          ...axis,
+          size: 60,
+          space: 24,
+          incrs: this.unit === "bytes" ? BINARY_STEPS : DECIMAL_STEPS,
+          values: (_, ticks) => ticks.map((tick) => (tick ? formatValue(tick, this.unit) : "0")),
+        },
       ],
-      series: [{}, ...members.map((_, i) => ({ stroke: themeColor(`m${i % COLORS}`), width: 1.75,
-        dash: DASHES[Math.floor(i / COLORS)], points: { show: false } }))],
-      hooks: { drawAxes: [(plot) => this.#paintMarks(plot)],
-        draw: [(plot) => this.#showValues(plot)], setCursor: [(plot) => this.#showValues(plot)] },
+      series: [
+        {},
+        ...members.map((_, i) => ({
+          stroke: themeColor(`m${i % COLORS}`),
+          width: 1.75,
+          dash: DASHES[Math.floor(i / COLORS)],
+          points: { show: false },
+        })),
+      ],
+      hooks: {
+        drawAxes: [(plot) => this.#paintMarks(plot)],
+        draw: [(plot) => this.#showValues(plot)],
+        setCursor: [(plot) => this.#showValues(plot)],
+      },
     };
   }
 

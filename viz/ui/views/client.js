@@ -15,8 +15,10 @@ function hintText() {
     const first = actions.requests.length === 0 ? "Write a key, and watch it reach the logs. " : "";
     return `${first}Click a node to send it a request, or to kill, pause or isolate it.`;
   }
-  const flags = [!actions.mayWrite && "-allow-writes to write keys",
-    !store.commands && "-allow-chaos to inject faults"].filter(Boolean);
+  const flags = [
+    !actions.mayWrite && "-allow-writes to write keys",
+    !store.commands && "-allow-chaos to inject faults",
+  ].filter(Boolean);
   return `Start vizor with ${flags.join(" and ")}, or run graftd demo.`;
 }
 
@@ -44,9 +46,22 @@ export class ClientView extends HTMLElement {
     const key = JSON.stringify(requests);
     if (key === this.key) return;
     this.key = key;
-    this.list.replaceChildren(...requests.map(({ text, outcome }) =>
-      el("li", {}, el("span", {}, text), " ", el("span", {},
-        el("b", { class: `level-${outcome.level}` }, sanitize(outcome.result, REASON_MAX)), " ",
-        muted(sanitize(outcome.reason ?? "", REASON_MAX))))));
+    this.list.replaceChildren(
+      ...requests.map(({ text, outcome }) =>
+        el(
+          "li",
+          {},
+          el("span", {}, text),
+          " ",
+          el(
+            "span",
+            {},
+            el("b", { class: `level-${outcome.level}` }, sanitize(outcome.result, REASON_MAX)),
+            " ",
+            muted(sanitize(outcome.reason ?? "", REASON_MAX)),
+          ),
+        ),
+      ),
+    );
   }
 }

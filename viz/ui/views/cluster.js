@@ -26,8 +26,11 @@ export class ClusterView extends HTMLElement {
     /** The node whose menu is open, or "". */
     this.chosen = "";
     this.more = el("p", { class: "note" });
-    this.ring = el("div", { class: "ring", role: "group", "aria-label": "nodes" },
-      this.links.element);
+    this.ring = el(
+      "div",
+      { class: "ring", role: "group", "aria-label": "nodes" },
+      this.links.element,
+    );
     this.onChange = () => {};
   }
 
@@ -84,13 +87,19 @@ export class ClusterView extends HTMLElement {
   /** @param {string[]} names */
   #createNodes(names) {
     if (names.join("\n") === [...this.nodes.keys()].join("\n")) return;
-    this.nodes = new Map(names.map((name) => {
-      const node = new RingNode(name);
-      node.element.addEventListener("click", () => this.#choose(this.chosen === name ? "" : name));
-      return [name, node];
-    }));
-    this.ring.replaceChildren(this.links.element,
-      ...[...this.nodes.values()].map(({ element }) => element));
+    this.nodes = new Map(
+      names.map((name) => {
+        const node = new RingNode(name);
+        node.element.addEventListener("click", () =>
+          this.#choose(this.chosen === name ? "" : name),
+        );
+        return [name, node];
+      }),
+    );
+    this.ring.replaceChildren(
+      this.links.element,
+      ...[...this.nodes.values()].map(({ element }) => element),
+    );
     this.#choose(names.includes(this.chosen) ? this.chosen : "");
   }
 
@@ -110,8 +119,10 @@ export class ClusterView extends HTMLElement {
     this.ring.classList.toggle("crowded", layout.radius < 25 * layout.zoom);
     if (this.chosen !== "") {
       const { element } = this.menu;
-      const { x, y } = layout.placeBeside(this.chosen,
-        { width: element.offsetWidth, height: element.offsetHeight });
+      const { x, y } = layout.placeBeside(this.chosen, {
+        width: element.offsetWidth,
+        height: element.offsetHeight,
+      });
       Object.assign(element.style, { left: `${x}px`, top: `${y}px` });
     }
     return layout;

@@ -10,8 +10,12 @@ import { viewLink } from "./rich_text.js";
 /** @typedef {import("../core/timeline.js").Timeline} Timeline */
 /** @typedef {import("../core/types.js").Check} Check */
 
-const ROWS = [["overview", "Overview"], ["events", "Events"], ["metrics", "Metrics"],
-  ["checks", "Checks"]];
+const ROWS = [
+  ["overview", "Overview"],
+  ["events", "Events"],
+  ["metrics", "Metrics"],
+  ["checks", "Checks"],
+];
 
 /** The numbers of entries and of nodes in the log thumbnail. */
 const COLUMNS = 8;
@@ -45,11 +49,13 @@ function summarizeChecks(checks) {
  */
 function captions({ clock, live }, count, committedAt) {
   const ago = (/** @type {number} */ at) =>
-    (clock - at < JUST_NOW_US ? "just now" : `${formatDuration(clock - at)} ago`);
+    clock - at < JUST_NOW_US ? "just now" : `${formatDuration(clock - at)} ago`;
   const extent = live ? "so far" : "in total";
   return {
-    overview: live && committedAt > 0 ? `last entry ${ago(committedAt)}`
-      : "the nodes, their logs and their messages",
+    overview:
+      live && committedAt > 0
+        ? `last entry ${ago(committedAt)}`
+        : "the nodes, their logs and their messages",
     metrics: "latency, lag and size over time",
     events: count > 0 ? `${formatCount(count)} ${extent}` : "all events",
   };
@@ -65,8 +71,11 @@ function sparkline(counts) {
     const height = Math.max((count / highest) * SPARK_PX, 2);
     return svg("rect", { x: i * 6, y: SPARK_PX - height, width: 4, height, rx: 1 });
   });
-  return svg("svg", { class: "spark", viewBox: `0 0 ${counts.length * 6 - 2} ${SPARK_PX}`,
-    "aria-hidden": "true" }, ...bars);
+  return svg(
+    "svg",
+    { class: "spark", viewBox: `0 0 ${counts.length * 6 - 2} ${SPARK_PX}`, "aria-hidden": "true" },
+    ...bars,
+  );
 }
 
 /**
@@ -74,12 +83,26 @@ function sparkline(counts) {
  * @param {number[][]} rows
  */
 function logThumbnail(rows) {
-  const cells = rows.slice(0, ROWS_SHOWN).flatMap((terms, y) => terms.map((term, x) =>
-    svg("rect", { class: `t${termColor(term)}`, x: x * 11 + 0.5, y: y * 11 + 0.5, width: 7,
-      height: 7, rx: 2 })));
+  const cells = rows
+    .slice(0, ROWS_SHOWN)
+    .flatMap((terms, y) =>
+      terms.map((term, x) =>
+        svg("rect", {
+          class: `t${termColor(term)}`,
+          x: x * 11 + 0.5,
+          y: y * 11 + 0.5,
+          width: 7,
+          height: 7,
+          rx: 2,
+        }),
+      ),
+    );
   const [width, height] = [COLUMNS * 11 - 3, Math.min(rows.length, ROWS_SHOWN) * 11 - 3];
-  return svg("svg", { class: "squares", viewBox: `0 0 ${width} ${height}`, width, height,
-    "aria-hidden": "true" }, ...cells);
+  return svg(
+    "svg",
+    { class: "squares", viewBox: `0 0 ${width} ${height}`, width, height, "aria-hidden": "true" },
+    ...cells,
+  );
 }
 
 export class DetailLinksView extends HTMLElement {
@@ -97,8 +120,10 @@ export class DetailLinksView extends HTMLElement {
   }
 
   connectedCallback() {
-    this.append(el("h2", { class: "part" }, "Details"),
-      el("ul", {}, ...this.rows.map(({ link }) => el("li", {}, link))));
+    this.append(
+      el("h2", { class: "part" }, "Details"),
+      el("ul", {}, ...this.rows.map(({ link }) => el("li", {}, link))),
+    );
   }
 
   /** @param {number[][]} rows */
@@ -116,7 +141,8 @@ export class DetailLinksView extends HTMLElement {
     try {
       const { bins } = await fetchJson(`histogram?all&bins=${BINS}`);
       const counts = bins.map((/** @type {Record<string, number>} */ types) =>
-        Object.values(types).reduce((sum, count) => sum + count, 0));
+        Object.values(types).reduce((sum, count) => sum + count, 0),
+      );
       const events = this.rows.find(({ view }) => view === "events");
       if (counts.length > 2) events?.mark.replaceChildren(sparkline(counts));
     } catch {
@@ -129,19 +155,27 @@ export class DetailLinksView extends HTMLElement {
    * @param {import("../core/store.js").Store} store
    */
   draw(timeline, store) {
-    const { source, selection: { open, stepIndex } } = timeline;
+    const {
+      source,
+      selection: { open, stepIndex },
+    } = timeline;
     const { state, replay } = store;
     const terms = source === "" ? replay.live.lastTerms(COLUMNS) : [];
     if (source === "" && terms.length === 0) void store.history.prefetch("terms", fetchTermEvents);
     this.#drawTail(terms);
-    const [checksText = "", iconName = "", level = ""] =
-      summarizeChecks(source === "" ? state?.checks ?? [] : []);
-    const count = source === "" ? state?.counters["events"] ?? 0 : 0;
+    const [checksText = "", iconName = "", level = ""] = summarizeChecks(
+      source === "" ? (state?.checks ?? []) : [],
+    );
+    const count = source === "" ? (state?.counters["events"] ?? 0) : 0;
     /** @type {Record<string, string>} */
-    const texts =
-      { ...captions(timeline, count, replay.tree.terms.committedAt), checks: checksText };
+    const texts = {
+      ...captions(timeline, count, replay.tree.terms.committedAt),
+      checks: checksText,
+    };
     const text = open?.steps[stepIndex]?.text ?? [];
-    const evidenceId = text.flatMap((part) => (typeof part === "string" ? [] : part.ids ?? []))[0];
+    const evidenceId = text.flatMap((part) =>
+      typeof part === "string" ? [] : (part.ids ?? []),
+    )[0];
     const isDue = performance.now() - this.countedAt > COUNT_EVERY_MS && !document.hidden;
     if (source === "" && count > 0 && isDue) void this.#refresh();
     const key = JSON.stringify([texts, evidenceId, iconName]);

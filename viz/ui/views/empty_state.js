@@ -35,16 +35,36 @@ export class EmptyStateView extends HTMLElement {
     timeline.onChange = () => example.draw(timeline, 0);
     example.onSelect = (id, stepIndex) => timeline.selection.select(id, stepIndex);
     this.append(
-      el("div", { class: "ways" },
-        startOption("Watch your cluster",
+      el(
+        "div",
+        { class: "ways" },
+        startOption(
+          "Watch your cluster",
           "Start vizor with the address of any member. It also accepts etcdctl’s flags.",
-          copyable("graftd vizor serve -nodes 127.0.0.1:11000")),
-        startOption("See how Raft works",
-          "A course on the Raft paper, in which you deliver or drop each message " +
-          "yourself.", el("button", { class: "open-lessons", "data-action": "lessons" },
-            el("b", {}, "Open the lessons")))),
-      el("div", { class: "columns" }, element, el("aside", { "aria-label": "diagram legend" },
-        el("h2", { class: "part" }, "Legend"), legend())));
+          copyable("graftd vizor serve -nodes 127.0.0.1:11000"),
+        ),
+        startOption(
+          "See how Raft works",
+          "A course on the Raft paper, in which you deliver or drop each message " + "yourself.",
+          el(
+            "button",
+            { class: "open-lessons", "data-action": "lessons" },
+            el("b", {}, "Open the lessons"),
+          ),
+        ),
+      ),
+      el(
+        "div",
+        { class: "columns" },
+        element,
+        el(
+          "aside",
+          { "aria-label": "diagram legend" },
+          el("h2", { class: "part" }, "Legend"),
+          legend(),
+        ),
+      ),
+    );
     example.draw(timeline, 0);
   }
 }

@@ -45,16 +45,31 @@ export class EventsView extends HTMLElement {
     this.details = new EventDetails(() => this.copySelected(null));
     this.head = el("div", { class: "row head", role: "row" });
     this.lanes = el("div", { class: "lanes", "aria-hidden": "true" });
-    this.emptyMessage = el("p", { class: "nothing muted", hidden: true },
-      "No events match this filter. Press / to change it.");
+    this.emptyMessage = el(
+      "p",
+      { class: "nothing muted", hidden: true },
+      "No events match this filter. Press / to change it.",
+    );
     this.spacer = el("div", { class: "spacer" });
-    this.layer = el("div", { class: "layer", role: "presentation" },
-      this.lanes, this.emptyMessage, this.details.element);
-    this.scroller = el("div", { class: "scroller", role: "rowgroup", tabindex: 0 },
-      this.layer, this.spacer);
-    this.grid = el("div",
+    this.layer = el(
+      "div",
+      { class: "layer", role: "presentation" },
+      this.lanes,
+      this.emptyMessage,
+      this.details.element,
+    );
+    this.scroller = el(
+      "div",
+      { class: "scroller", role: "rowgroup", tabindex: 0 },
+      this.layer,
+      this.spacer,
+    );
+    this.grid = el(
+      "div",
       { class: "grid", id: "events-grid", role: "grid", tabindex: 0, "aria-label": "events" },
-      this.head, this.scroller);
+      this.head,
+      this.scroller,
+    );
     this.summary = el("span", { class: "muted", id: "events-summary" });
     this.pauseNote = el("span", { class: "pause-note", id: "pause-note" });
     this.headKey = "";
@@ -76,13 +91,22 @@ export class EventsView extends HTMLElement {
   /** @param {Store} store */
   start(store) {
     this.store = store;
-    const head = el("div", { class: "panel-head" }, el("h2", {}, "Events"), this.summary,
-      this.pauseNote);
+    const head = el(
+      "div",
+      { class: "panel-head" },
+      el("h2", {}, "Events"),
+      this.summary,
+      this.pauseNote,
+    );
     this.append(head, this.grid);
     this.scroller.addEventListener("scroll", () => this.#onScroll());
-    this.scroller.addEventListener("wheel", (wheel) => {
-      if (wheel.deltaY < 0 && this.viewport.yMax > 0) store.pause(Date.now());
-    }, { passive: true });
+    this.scroller.addEventListener(
+      "wheel",
+      (wheel) => {
+        if (wheel.deltaY < 0 && this.viewport.yMax > 0) store.pause(Date.now());
+      },
+      { passive: true },
+    );
     this.layer.addEventListener("click", (click) => this.#onClick(click));
     new ResizeObserver(() => {
       this.resized = true;
@@ -182,9 +206,13 @@ export class EventsView extends HTMLElement {
     const store = this.store;
     if (store.shownRows === 0) return;
     const last = store.shownRows - 1;
-    const from = store.selected >= 0 ? store.rows.countBelow(store.selected)
-      : Math.min(this.viewport.firstRow +
-        Math.floor(this.viewport.heightPx / this.viewport.rowPx), last + 1);
+    const from =
+      store.selected >= 0
+        ? store.rows.countBelow(store.selected)
+        : Math.min(
+            this.viewport.firstRow + Math.floor(this.viewport.heightPx / this.viewport.rowPx),
+            last + 1,
+          );
     this.#selectRow(clamp(from + by, 0, last));
   }
 
@@ -238,8 +266,8 @@ export class EventsView extends HTMLElement {
     this.#moveScroller();
     const nearTop = store.paused && this.viewport.y < EARLIER_PX && this.viewport.yMax > EARLIER_PX;
     // In an idle cluster, the filter may hide all loaded events because they are heartbeats.
-    const empty = this.viewport.yMax === 0 && store.journal.count < FILL_MAX &&
-      this.viewport.heightPx > 0;
+    const empty =
+      this.viewport.yMax === 0 && store.journal.count < FILL_MAX && this.viewport.heightPx > 0;
     if ((nearTop || empty) && store.history.mayLoadEarlier(Date.now())) {
       void store.history.loadEarlier(EARLIER_ROWS);
     }
@@ -275,8 +303,11 @@ export class EventsView extends HTMLElement {
     this.resized = true;
     const cell = (/** @type {string} */ text) => el("span", { role: "columnheader" }, text);
     const titles = this.flat ? ["node", "what happened"] : this.columns;
-    this.head.replaceChildren(cell("time"), cell("term"),
-      ...titles.map((title) => cell(sanitize(title, 24))));
+    this.head.replaceChildren(
+      cell("time"),
+      cell("term"),
+      ...titles.map((title) => cell(sanitize(title, 24))),
+    );
     this.lanes.replaceChildren(...(this.flat ? [] : this.columns.map(() => el("span"))));
     this.grid.classList.toggle("flat", this.flat);
     this.columnPx = this.flat ? 0 : width;
@@ -295,8 +326,11 @@ export class EventsView extends HTMLElement {
     if (store.open && event && store.rows.at(row) === store.selected) {
       this.details.show(event);
       this.viewport.openRow = row;
-      this.viewport.openHeight =
-        clamp(this.viewport.heightPx - this.viewport.rowPx, 0, this.details.height);
+      this.viewport.openHeight = clamp(
+        this.viewport.heightPx - this.viewport.rowPx,
+        0,
+        this.details.height,
+      );
       this.details.element.style.maxHeight = `${this.viewport.openHeight}px`;
     } else {
       this.details.hide();
@@ -329,8 +363,9 @@ export class EventsView extends HTMLElement {
   /** @param {Store} store */
   #restoreAnchor(store) {
     if (this.generation !== store.generation && store.paused && this.anchor.n >= 0) {
-      this.viewport.moveTo(this.viewport.yOf(store.rows.countBelow(this.anchor.n)) +
-        this.anchor.offset);
+      this.viewport.moveTo(
+        this.viewport.yOf(store.rows.countBelow(this.anchor.n)) + this.anchor.offset,
+      );
     }
     this.generation = store.generation;
     if (!store.paused) this.anchor.n = -1;
@@ -368,8 +403,9 @@ export class EventsView extends HTMLElement {
       if (n === store.selected) active = view.element.id;
     });
     if (this.viewport.openRow >= 0) {
-      this.details.moveTo(this.viewport.yOf(this.viewport.openRow) +
-        this.viewport.rowPx - this.viewport.y);
+      this.details.moveTo(
+        this.viewport.yOf(this.viewport.openRow) + this.viewport.rowPx - this.viewport.y,
+      );
     }
     setAttribute(this.grid, "aria-activedescendant", active || null);
     setAttribute(this.grid, "aria-rowcount", this.viewport.rows);
@@ -378,8 +414,9 @@ export class EventsView extends HTMLElement {
   /** @param {Store} store */
   #drawSummary(store) {
     const { journal } = store;
-    const parts =
-      [`${formatCount(store.shownRows)} of ${formatCount(journal.count + journal.folds.size)}`];
+    const parts = [
+      `${formatCount(store.shownRows)} of ${formatCount(journal.count + journal.folds.size)}`,
+    ];
     if (hidesRoutine(store.filterText) && journal.routine > 0) {
       parts.push(`${formatCount(journal.routine)} heartbeats hidden`);
     }

@@ -18,19 +18,25 @@ export class ExportView extends HTMLElement {
     /** @type {Store|null} */
     this.store = null;
     this.link = "";
-    const choice = (/** @type {string} */ name, /** @type {string} */ text,
-      /** @type {() => Promise<void>} */ action) => {
+    const choice = (
+      /** @type {string} */ name,
+      /** @type {string} */ text,
+      /** @type {() => Promise<void>} */ action,
+    ) => {
       const button = el("button", {}, name);
       button.addEventListener("click", () => void this.#run(action));
       return el("p", { class: "choice" }, button, muted(text));
     };
-    this.dialog = createDialog("Export",
-      choice("NDJSON", "one event per line, for graftd vizor replay",
-        async () => save("graftd.ndjson", "application/x-ndjson",
-          toLines(await this.#fetchEvents()))),
-      choice("HTML", "the events, the incidents and the web UI in one file",
-        async () => save("graftd.html", "text/html", await this.#buildHtml())),
-      this.note);
+    this.dialog = createDialog(
+      "Export",
+      choice("NDJSON", "one event per line, for graftd vizor replay", async () =>
+        save("graftd.ndjson", "application/x-ndjson", toLines(await this.#fetchEvents())),
+      ),
+      choice("HTML", "the events, the incidents and the web UI in one file", async () =>
+        save("graftd.html", "text/html", await this.#buildHtml()),
+      ),
+      this.note,
+    );
   }
 
   connectedCallback() {
@@ -65,7 +71,7 @@ export class ExportView extends HTMLElement {
     /** @type {ClusterEvent[]} */
     const all = [];
     for (let from = first; from < store.journal.end; from += FETCH_MAX) {
-      all.push(...await fetchEvents(from, Math.min(FETCH_MAX, store.journal.end - from)));
+      all.push(...(await fetchEvents(from, Math.min(FETCH_MAX, store.journal.end - from))));
     }
     this.note.replaceChildren(`${formatCount(all.length)} events were exported.`);
     return all;
@@ -80,13 +86,20 @@ export class ExportView extends HTMLElement {
     }
     const events = await this.#fetchEvents();
     // An export has only the incidents whose events it contains, and the ongoing ones.
-    const from = events[0]?.n === 0 ? 0 : events[0]?.at ?? Infinity;
+    const from = events[0]?.n === 0 ? 0 : (events[0]?.at ?? Infinity);
     const incidents = timeline.incidents.filter((each) => each.from >= from || !each.to);
     const omitted = timeline.incidents.length - incidents.length;
     if (omitted > 0) this.note.append(` Older incidents that are left out: ${omitted}.`);
     const { members, now, findings, leaders, healthy_periods, moments } = timeline;
-    return toStandaloneHtml(await read("index.html"), style, script, events, this.link,
-      this.store?.state, { members, now, findings, leaders, incidents, healthy_periods, moments });
+    return toStandaloneHtml(
+      await read("index.html"),
+      style,
+      script,
+      events,
+      this.link,
+      this.store?.state,
+      { members, now, findings, leaders, incidents, healthy_periods, moments },
+    );
   }
 }
 

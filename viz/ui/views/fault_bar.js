@@ -20,26 +20,36 @@ function minority() {
 export class FaultBarView extends HTMLElement {
   constructor() {
     super();
-    this.split = el("button", { "data-do": "split",
-      title: "cut the leader off from the majority" }, icon("bolt"), "Split the network");
-    this.heal = el("button", { "data-do": "heal", class: "undo",
-      title: "end all partitions, delays and pauses" }, "Heal");
+    this.split = el(
+      "button",
+      { "data-do": "split", title: "cut the leader off from the majority" },
+      icon("bolt"),
+      "Split the network",
+    );
+    this.heal = el(
+      "button",
+      { "data-do": "heal", class: "undo", title: "end all partitions, delays and pauses" },
+      "Heal",
+    );
     this.chips = new FaultChips("faults", FAULTS_SHOWN);
     this.outcome = el("p", { id: "outcome", role: "status" });
   }
 
   connectedCallback() {
     this.append(this.split, this.heal, this.chips.element, this.outcome);
-    delegateClick(this, "data-do", (action) =>
-      void actions.run({ action, nodes: action === "split" ? minority() : undefined }));
+    delegateClick(
+      this,
+      "data-do",
+      (action) => void actions.run({ action, nodes: action === "split" ? minority() : undefined }),
+    );
   }
 
   draw() {
     const faults = store.latest?.faults ?? [];
     const mayInject = store.commands;
     const hadFocus = [this.split, this.heal].some((button) => button === document.activeElement);
-    this.split.hidden = !mayInject || nodeNames(store.latest).length < 2 ||
-      faults.some(({ cut }) => cut);
+    this.split.hidden =
+      !mayInject || nodeNames(store.latest).length < 2 || faults.some(({ cut }) => cut);
     this.heal.hidden = !mayInject || faults.every(({ kind }) => kind === "kill");
     if (hadFocus && this.split.hidden !== this.heal.hidden) {
       (this.split.hidden ? this.heal : this.split).focus();

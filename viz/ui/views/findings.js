@@ -14,10 +14,24 @@ const RECENT_US = 300e6;
 const TEXT_CHARS_MAX = 1000;
 /** The view that shows the evidence for the causes with these prefixes, if not the events. */
 const EVIDENCE_VIEWS = {
-  clients: ["apply-backlog", "expensive-client", "failing-client", "stalled-watcher", "slow-requests"],
+  clients: [
+    "apply-backlog",
+    "expensive-client",
+    "failing-client",
+    "stalled-watcher",
+    "slow-requests",
+  ],
   leases: ["lease-pileup"],
   space: ["quota-exceeded"],
-  metrics: ["disk-", "slow-disk", "cpu-", "slow-link", "lossy-link", "replication-lag", "process-paused"],
+  metrics: [
+    "disk-",
+    "slow-disk",
+    "cpu-",
+    "slow-link",
+    "lossy-link",
+    "replication-lag",
+    "process-paused",
+  ],
 };
 
 /** @param {string} cause */
@@ -55,7 +69,8 @@ function endOf({ ongoing, to }, isLive) {
  * @param {Element[]} children
  */
 function setChildren(parent, children) {
-  const same = parent.childElementCount === children.length &&
+  const same =
+    parent.childElementCount === children.length &&
     children.every((child, i) => parent.children[i] === child);
   if (!same) parent.replaceChildren(...children);
 }
@@ -71,10 +86,21 @@ class FindingCard {
     this.sample = el("span");
     this.link = el("a");
     this.expanded = false;
-    this.element = el("details", {},
+    this.element = el(
+      "details",
+      {},
       el("summary", {}, el("span", {}, this.explanation, this.facts), icon("down")),
-      el("dl", {}, el("dt", {}, "Impact"), this.consequence, el("dt", {}, "Next step"), this.advice,
-        el("dt", {}, "Evidence"), el("dd", { class: "sample" }, this.sample, " ", this.link)));
+      el(
+        "dl",
+        {},
+        el("dt", {}, "Impact"),
+        this.consequence,
+        el("dt", {}, "Next step"),
+        this.advice,
+        el("dt", {}, "Evidence"),
+        el("dd", { class: "sample" }, this.sample, " ", this.link),
+      ),
+    );
   }
 
   /**
@@ -94,11 +120,21 @@ class FindingCard {
       this.expanded = expanded;
       this.element.open = expanded;
     }
-    setText(this.explanation,
-      (state === "ended" ? "Ended: " : "") + sanitize(finding.explanation, TEXT_CHARS_MAX));
-    setText(this.facts, [state, cause, describePeriod(finding, clock),
-      `${formatCount(count)}\u00a0sample${count === 1 ? "" : "s"}`,
-    ].filter(Boolean).join(" · "));
+    setText(
+      this.explanation,
+      (state === "ended" ? "Ended: " : "") + sanitize(finding.explanation, TEXT_CHARS_MAX),
+    );
+    setText(
+      this.facts,
+      [
+        state,
+        cause,
+        describePeriod(finding, clock),
+        `${formatCount(count)}\u00a0sample${count === 1 ? "" : "s"}`,
+      ]
+        .filter(Boolean)
+        .join(" · "),
+    );
     setText(this.consequence, sanitize(finding.consequence, TEXT_CHARS_MAX));
     setText(this.sample, sanitize(sample, TEXT_CHARS_MAX));
     const view = live ? evidenceViewOf(cause) : "events";
@@ -106,8 +142,11 @@ class FindingCard {
     setText(this.link, `Show ${view}`);
     if (advice === this.adviceText) return;
     this.adviceText = advice;
-    this.advice.replaceChildren(...sanitize(advice, TEXT_CHARS_MAX).split("`")
-      .map((part, i) => (i % 2 === 1 ? el("code", {}, part) : part)));
+    this.advice.replaceChildren(
+      ...sanitize(advice, TEXT_CHARS_MAX)
+        .split("`")
+        .map((part, i) => (i % 2 === 1 ? el("code", {}, part) : part)),
+    );
   }
 }
 
@@ -142,11 +181,16 @@ export class FindingsView extends HTMLElement {
       while (this.cards.has(key)) key += "+";
       const card = previous.get(key) ?? new FindingCard();
       this.cards.set(key, card);
-      const isListed = finding.severity !== "info" && listed.length < LISTED_MAX &&
+      const isListed =
+        finding.severity !== "info" &&
+        listed.length < LISTED_MAX &&
         clock - endOf(finding, live) < RECENT_US;
       // Advice that is already shown for another member is not repeated.
-      card.draw(finding, timeline,
-        isListed && advised.size < EXPANDED_MAX && !advised.has(finding.advice));
+      card.draw(
+        finding,
+        timeline,
+        isListed && advised.size < EXPANDED_MAX && !advised.has(finding.advice),
+      );
       if (isListed) advised.add(finding.advice);
       const list = isListed ? listed : folded;
       list.push(card.element);

@@ -25,9 +25,10 @@ const LEVEL_ICONS = { ok: "check", warn: "warn", bad: "cross" };
  */
 function leaderOf({ members, states }) {
   const terms = states.map((each) =>
-    (each.role === "leader" && !isHalted(each) ? each.term ?? 0 : -1));
+    each.role === "leader" && !isHalted(each) ? (each.term ?? 0) : -1,
+  );
   const top = Math.max(...terms);
-  return top < 0 ? "" : members[terms.indexOf(top)] ?? "";
+  return top < 0 ? "" : (members[terms.indexOf(top)] ?? "");
 }
 
 export class HealthView extends HTMLElement {
@@ -43,8 +44,10 @@ export class HealthView extends HTMLElement {
   }
 
   connectedCallback() {
-    this.replaceChildren(el("div", { id: "health" }, this.head, this.facts,
-      this.faults.element), this.incident);
+    this.replaceChildren(
+      el("div", { id: "health" }, this.head, this.facts, this.faults.element),
+      this.incident,
+    );
   }
 
   /**
@@ -58,8 +61,11 @@ export class HealthView extends HTMLElement {
     const leader = summary ? leaderOf(summary) : "";
     const texts = summary?.title ?? [[placeholder]];
     setAttribute(this.head, "data-leader", leader ? sanitize(leader) : null);
-    setAttribute(this.head, "class",
-      texts.map(plainText).join(" ").length > LONG_HEADLINE_CHARS ? "long" : null);
+    setAttribute(
+      this.head,
+      "class",
+      texts.map(plainText).join(" ").length > LONG_HEADLINE_CHARS ? "long" : null,
+    );
     const level = summary?.level ?? "";
     setIcon(this.icon, LEVEL_ICONS[level] ?? "clock");
     setAttribute(this.icon, "class", `icon sign level-${LEVEL_ICONS[level] ? level : "wait"}`);
@@ -98,7 +104,10 @@ function isFormation({ kind }) {
  * @param {number} at µs
  */
 function latestSteps({ steps, explanation, title }, at) {
-  const latest = steps.filter((step) => step.at <= at && !OBVIOUS_STEPS.includes(step.icon))
-    .slice(-STEPS_SHOWN).map((step) => plainText(step.text)).join(" ");
+  const latest = steps
+    .filter((step) => step.at <= at && !OBVIOUS_STEPS.includes(step.icon))
+    .slice(-STEPS_SHOWN)
+    .map((step) => plainText(step.text))
+    .join(" ");
   return latest || plainText(explanation) || plainText(title);
 }

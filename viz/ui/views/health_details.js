@@ -23,17 +23,26 @@ const CHECK_ICONS = { holds: "check", violated: "cross", "not checked": "minus" 
 export function drawStreamStatus(store, now) {
   const live = store.phase.name === "live";
   const rate = formatCount(store.rate.perSecond(now));
-  const labels = { connecting: "Connecting…", lost: "Disconnected", refused: "Stopped", live: "",
-    file: "File" };
+  const labels = {
+    connecting: "Connecting…",
+    lost: "Disconnected",
+    refused: "Stopped",
+    live: "",
+    file: "File",
+  };
   const paused = store.paused ? "Frozen" : "Live";
   setText(byId("connection"), live ? `${paused} · ${rate} events/s` : labels[store.phase.name]);
-  setAttribute(byId("connection"), "data-phase",
-    store.paused && live ? "paused" : store.phase.name);
+  setAttribute(
+    byId("connection"),
+    "data-phase",
+    store.paused && live ? "paused" : store.phase.name,
+  );
   setText(byId("lag"), live && store.lag >= 0 ? `delay ${formatCount(store.lag)} ms` : "delay –");
   const counts = { ...store.state?.counters, "unreadable messages": store.unreadable };
   const counters = Object.entries(counts)
     .filter(([name, count]) => name !== "events" && name !== "late" && count)
-    .map(([name, count]) => `${sanitize(name, 40)} ${formatCount(count)}`).join(" · ");
+    .map(([name, count]) => `${sanitize(name, 40)} ${formatCount(count)}`)
+    .join(" · ");
   setText(byId("counters"), counters === "" ? "" : `received: ${counters}`);
   drawViolations(store.state);
 }
@@ -48,8 +57,14 @@ export function drawChecksMark(checks) {
   const mark = byId("checks-mark");
   if (mark.className === status) return;
   mark.className = status;
-  mark.replaceChildren(...(status === "" ? [] : [icon(CHECK_ICONS[status] ?? ""),
-    el("span", { class: "unseen" }, status === "holds" ? ": none violated" : ": violated")]));
+  mark.replaceChildren(
+    ...(status === ""
+      ? []
+      : [
+          icon(CHECK_ICONS[status] ?? ""),
+          el("span", { class: "unseen" }, status === "holds" ? ": none violated" : ": violated"),
+        ]),
+  );
 }
 
 let violationsKey = "";
@@ -61,9 +76,18 @@ function drawViolations(state) {
   if (key === violationsKey) return;
   violationsKey = key;
   const list = byId("violations");
-  const lines = violations.slice(0, VIOLATIONS_SHOWN).map((violation) =>
-    el("li", {}, icon("cross"), el("b", {}, "invariant violated: ", bdi(violation.rule, 80)), " ",
-      bdi(violation.text, 400)));
+  const lines = violations
+    .slice(0, VIOLATIONS_SHOWN)
+    .map((violation) =>
+      el(
+        "li",
+        {},
+        icon("cross"),
+        el("b", {}, "invariant violated: ", bdi(violation.rule, 80)),
+        " ",
+        bdi(violation.text, 400),
+      ),
+    );
   const more = violations.length - lines.length;
   if (more > 0) lines.push(el("li", {}, `and ${formatCount(more)} more`));
   list.replaceChildren(...lines);
@@ -98,9 +122,11 @@ export class ChecksView extends HTMLElement {
     this.report = reportOf(checks, store);
     setText(this.summary, checks.length === 0 ? "" : summaryOfChecks(checks));
     setAttribute(this, "class", checks.length === 0 ? "without" : null);
-    this.list.replaceChildren(...(checks.length === 0
-      ? [el("li", { class: "muted" }, "No events to check Raft’s invariants against.")]
-      : checks.map(drawCheck)));
+    this.list.replaceChildren(
+      ...(checks.length === 0
+        ? [el("li", { class: "muted" }, "No events to check Raft’s invariants against.")]
+        : checks.map(drawCheck)),
+    );
   }
 }
 
@@ -110,17 +136,31 @@ function drawCheck(check) {
   const evidence = (check.evidence ?? []).slice(0, EVIDENCE_MAX);
   const unchecked = status === "not checked";
   const times = check.count === 1 ? "once" : `${formatCount(check.count)} times`;
-  return el("li", { class: `check is-${status.replace(" ", "-")}` },
+  return el(
+    "li",
+    { class: `check is-${status.replace(" ", "-")}` },
     icon(CHECK_ICONS[status] ?? "question"),
-    el("div", {}, el("b", {}, bdi(check.title || check.name, 80)), " ",
+    el(
+      "div",
+      {},
+      el("b", {}, bdi(check.title || check.name, 80)),
+      " ",
       el("span", { class: status === "holds" ? "unseen" : "word-mark" }, status),
-      el("span", { class: "more muted" },
-        ` ${status}`, !unchecked && ` · checked ${times}`),
+      el("span", { class: "more muted" }, ` ${status}`, !unchecked && ` · checked ${times}`),
       check.missing ? el("p", { class: "missing" }, "Reason: ", bdi(check.missing, 300)) : null,
-      evidence.length === 0 ? null : el("p", { class: "witnesses" }, "Evidence: ",
-        ...evidence.map((id) =>
-          el("button", { class: "small", "data-id": String(id) }, bdi(id, 60))))),
-    el("span", { class: "count muted" }, formatCount(check.count)));
+      evidence.length === 0
+        ? null
+        : el(
+            "p",
+            { class: "witnesses" },
+            "Evidence: ",
+            ...evidence.map((id) =>
+              el("button", { class: "small", "data-id": String(id) }, bdi(id, 60)),
+            ),
+          ),
+    ),
+    el("span", { class: "count muted" }, formatCount(check.count)),
+  );
 }
 
 /**
@@ -129,21 +169,37 @@ function drawCheck(check) {
  * @param {Store} store
  */
 function reportOf(checks, store) {
-  const lines = checks.map((check) => [`${checkStatus(check)}: ${check.title || check.name}`,
-    `checked ${check.count} times`, check.missing ? `reason: ${check.missing}` : "",
-    check.evidence?.length ? `evidence: ${check.evidence.join(", ")}` : ""]
-    .filter(Boolean).join("; "));
-  return [`graftd vizor, recording ${store.run}`, store.state?.verdict.text ?? "", ...lines,
-    location.href].join("\n");
+  const lines = checks.map((check) =>
+    [
+      `${checkStatus(check)}: ${check.title || check.name}`,
+      `checked ${check.count} times`,
+      check.missing ? `reason: ${check.missing}` : "",
+      check.evidence?.length ? `evidence: ${check.evidence.join(", ")}` : "",
+    ]
+      .filter(Boolean)
+      .join("; "),
+  );
+  return [
+    `graftd vizor, recording ${store.run}`,
+    store.state?.verdict.text ?? "",
+    ...lines,
+    location.href,
+  ].join("\n");
 }
 
 /** @param {Check[]} checks */
 function summaryOfChecks(checks) {
   const count = { holds: 0, violated: 0, unknown: 0, "not checked": 0 };
   for (const check of checks) count[/** @type {"holds"} */ (checkStatus(check))] += 1;
-  return [[count.violated, "violated"], [count.holds, "hold"], [count.unknown, "unknown"],
-    [count["not checked"], "not checked"]]
-    .filter(([number]) => number).map((part) => part.join(" ")).join(" · ");
+  return [
+    [count.violated, "violated"],
+    [count.holds, "hold"],
+    [count.unknown, "unknown"],
+    [count["not checked"], "not checked"],
+  ]
+    .filter(([number]) => number)
+    .map((part) => part.join(" "))
+    .join(" · ");
 }
 
 /**

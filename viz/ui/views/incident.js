@@ -27,11 +27,20 @@ const clockOf = (us) => clockTime(us / 1000);
  * @param {Incident} incident
  */
 export function incidentText({ from, title, impact, explanation, steps }) {
-  const later = [plainText(impact), plainText(explanation), ...steps.slice(1).map((step) =>
-    [formatStepTime(step, steps[0]).padEnd(8), plainText(step.text), plainText(step.why)]
-      .join(" ").trimEnd())];
+  const later = [
+    plainText(impact),
+    plainText(explanation),
+    ...steps
+      .slice(1)
+      .map((step) =>
+        [formatStepTime(step, steps[0]).padEnd(8), plainText(step.text), plainText(step.why)]
+          .join(" ")
+          .trimEnd(),
+      ),
+  ];
   return [`${clockOf(from)} ${plainText(title)}`, ...later.filter(Boolean)]
-    .join(`\n${" ".repeat(9)}`).replaceAll("\u00a0", " ");
+    .join(`\n${" ".repeat(9)}`)
+    .replaceAll("\u00a0", " ");
 }
 
 /**
@@ -41,10 +50,22 @@ export function incidentText({ from, title, impact, explanation, steps }) {
  */
 function renderStep(step, index, steps) {
   const { text, why = [] } = step;
-  const time = el("button", { "data-row": index, title: "go to this moment" },
-    el("time", {}, formatStepTime(step, steps[0])));
-  return el("li", { class: "stop" }, time, el("div", {}, el("p", {}, ...renderText(text)),
-    why.length > 0 && el("p", { class: "how" }, ...renderText(why))));
+  const time = el(
+    "button",
+    { "data-row": index, title: "go to this moment" },
+    el("time", {}, formatStepTime(step, steps[0])),
+  );
+  return el(
+    "li",
+    { class: "stop" },
+    time,
+    el(
+      "div",
+      {},
+      el("p", {}, ...renderText(text)),
+      why.length > 0 && el("p", { class: "how" }, ...renderText(why)),
+    ),
+  );
 }
 
 /**
@@ -65,22 +86,38 @@ class OpenIncident {
     this.incident = incident;
     this.names = timeline.members;
     this.ago = el("span");
-    this.picture = svg("svg", { role: "img",
-      "aria-label": "Each node has a lane. Time runs down. The thick line is the leader." });
+    this.picture = svg("svg", {
+      role: "img",
+      "aria-label": "Each node has a lane. Time runs down. The thick line is the leader.",
+    });
     this.rows = el("ol", {}, ...incident.steps.map(renderStep));
     this.diagram = el("div", { class: "trip" }, this.picture, this.rows);
     const events = el("a", {}, icon("text"), "Show events");
     events.href = viewLink("events", incident.id);
     const ongoing = incident.to === null && timeline.live;
     this.play = el("button", { "data-action": "play" }, icon("play"), el("span", {}, "Play"));
-    this.element = el("article", { class: "open-incident", "data-incident": incident.id },
-      el("div", { class: "when" }, ongoing && el("span", { class: "live" }, "Ongoing"),
-        el("time", {}, dayTime(incident.from, timeline.clock)), this.ago),
+    this.element = el(
+      "article",
+      { class: "open-incident", "data-incident": incident.id },
+      el(
+        "div",
+        { class: "when" },
+        ongoing && el("span", { class: "live" }, "Ongoing"),
+        el("time", {}, dayTime(incident.from, timeline.clock)),
+        this.ago,
+      ),
       el("h3", {}, ...renderHeadline([incident.title])),
-      el("p", { class: "cost" }, ...renderText(incident.impact)), renderCause(incident),
+      el("p", { class: "cost" }, ...renderText(incident.impact)),
+      renderCause(incident),
       incident.steps.length > 0 && this.diagram,
-      el("div", { class: "after" }, this.play, events,
-        el("button", { "data-copy": "" }, icon("chain"), el("span", {}, "Copy as text"))));
+      el(
+        "div",
+        { class: "after" },
+        this.play,
+        events,
+        el("button", { "data-copy": "" }, icon("chain"), el("span", {}, "Copy as text")),
+      ),
+    );
     new ResizeObserver(() => this.draw()).observe(this.rows);
   }
 
@@ -105,8 +142,11 @@ class OpenIncident {
     const { from, to } = this.incident;
     const age = formatDuration(Math.max(now - from, 0));
     setText(this.ago, to === null || !live ? "" : `${age} ago`);
-    this.rows.querySelectorAll("[data-row]").forEach((button, i) =>
-      setAttribute(button, "aria-current", i === stepIndex ? "step" : null));
+    this.rows
+      .querySelectorAll("[data-row]")
+      .forEach((button, i) =>
+        setAttribute(button, "aria-current", i === stepIndex ? "step" : null),
+      );
     if (this.play.lastChild) setText(this.play.lastChild, playing ? "Stop" : "Play");
   }
 }
@@ -117,10 +157,23 @@ class OpenIncident {
  */
 function renderCollapsed(incident, { members: names, clock }) {
   const { id, from, title, impact = [] } = incident;
-  return el("li", {}, el("button", { class: "older", "data-open": id }, thumbnail(incident, names),
-    el("time", {}, dayTime(from, clock)),
-    el("span", { class: "gist" }, el("b", {}, plainText(title)),
-      el("small", {}, plainText(impact).split(/(?<=\.) /)[0])), icon("down")));
+  return el(
+    "li",
+    {},
+    el(
+      "button",
+      { class: "older", "data-open": id },
+      thumbnail(incident, names),
+      el("time", {}, dayTime(from, clock)),
+      el(
+        "span",
+        { class: "gist" },
+        el("b", {}, plainText(title)),
+        el("small", {}, plainText(impact).split(/(?<=\.) /)[0]),
+      ),
+      icon("down"),
+    ),
+  );
 }
 
 export class IncidentsView extends HTMLElement {
@@ -147,7 +200,8 @@ export class IncidentsView extends HTMLElement {
     this.append(el("h2", { class: "part" }, this.heading, this.healthyNote), this.list);
     delegateClick(this, "data-open", (id) => this.onSelect(id, -1));
     delegateClick(this, "data-row", (row) =>
-      this.onSelect(this.openIncident?.incident.id ?? "", Number(row)));
+      this.onSelect(this.openIncident?.incident.id ?? "", Number(row)),
+    );
     delegateClick(this, "data-copy", (_, button) => {
       const { openIncident } = this;
       if (openIncident) {
@@ -161,7 +215,13 @@ export class IncidentsView extends HTMLElement {
    * @param {number} now µs
    */
   draw(timeline, now) {
-    const { incidents, healthy_periods: healthy, members, live, selection: { open } } = timeline;
+    const {
+      incidents,
+      healthy_periods: healthy,
+      members,
+      live,
+      selection: { open },
+    } = timeline;
     const shown = [incidents, open, healthy, members.join(), live];
     if (shown.some((item, i) => item !== this.shown[i])) {
       this.shown = shown;
@@ -172,7 +232,10 @@ export class IncidentsView extends HTMLElement {
 
   /** @param {Timeline} timeline */
   #fill(timeline) {
-    const { incidents, selection: { open } } = timeline;
+    const {
+      incidents,
+      selection: { open },
+    } = timeline;
     // Omit the healthy periods that precede the oldest known incident.
     const begin = incidents.at(-1)?.from ?? 0;
     const [newest, ...healthy] = timeline.healthy_periods.filter((item) => item.to > begin);
@@ -194,8 +257,11 @@ export class IncidentsView extends HTMLElement {
       const last = parts.at(-1);
       const list = last?.matches("ul") ? last : el("ul", { class: "earlier" });
       if (list !== last) parts.push(list);
-      list.append("id" in item ? this.#collapsedRow(item, timeline)
-        : el("li", { class: "quiet" }, plainText(item.text)));
+      list.append(
+        "id" in item
+          ? this.#collapsedRow(item, timeline)
+          : el("li", { class: "quiet" }, plainText(item.text)),
+      );
     }
     if (parts.length === 0) {
       parts.push(el("p", { class: "muted" }, "No incidents in the recorded events."));

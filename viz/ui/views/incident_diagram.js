@@ -81,9 +81,13 @@ export function shortenNames(names) {
  */
 function presentMembers({ before, steps }, members) {
   const known = [before, ...steps.map((row) => row.states)];
-  return members.map((_, i) => i).filter((at) =>
-    steps.some((row) => row.member === members[at]) ||
-    known.some((states) => states[at]?.role !== "absent"));
+  return members
+    .map((_, i) => i)
+    .filter(
+      (at) =>
+        steps.some((row) => row.member === members[at]) ||
+        known.some((states) => states[at]?.role !== "absent"),
+    );
 }
 
 /**
@@ -97,9 +101,13 @@ function laneMembers(incident, members) {
   const all = presentMembers(incident, members);
   if (all.length <= LANES_MAX) return all;
   const known = [before, ...steps.map((row) => row.states)];
-  const involved = all.filter((at) => steps.some((row) => row.member === members[at]) ||
-    known.some((states) => !["follower", "learner"].includes(states[at]?.role ?? "") ||
-      states[at]?.state));
+  const involved = all.filter(
+    (at) =>
+      steps.some((row) => row.member === members[at]) ||
+      known.some(
+        (states) => !["follower", "learner"].includes(states[at]?.role ?? "") || states[at]?.state,
+      ),
+  );
   return [...involved.slice(0, LANES_MAX - 1), -1];
 }
 
@@ -127,13 +135,22 @@ export function lanesOf(incident, names, narrow) {
   const gap = laneGap(count, narrow);
   const fits = (/** @type {string} */ text) => text.length * CHAR_PX <= gap;
   const short = names.every(fits) ? names : shortenNames(names);
-  const labels = members.map((at) => at < 0
-    ? `+${presentMembers(incident, names).length - count + 1}` : sanitize(short[at], LABEL_MAX));
+  const labels = members.map((at) =>
+    at < 0
+      ? `+${presentMembers(incident, names).length - count + 1}`
+      : sanitize(short[at], LABEL_MAX),
+  );
   const rotated = !labels.every(fits);
   const longest = Math.max(...labels.map((label) => label.length)) * CHAR_PX * ROTATED_SCALE;
-  return { members, labels, gap, rotated, first: Math.round(gap / 2 + 4),
+  return {
+    members,
+    labels,
+    gap,
+    rotated,
+    first: Math.round(gap / 2 + 4),
     width: gap * count + MARGINS_PX + (rotated ? Math.max(longest - gap / 2, 0) : 0),
-    top: NAMES_PX + (rotated ? longest : 0) };
+    top: NAMES_PX + (rotated ? longest : 0),
+  };
 }
 
 /**
@@ -145,8 +162,16 @@ export function lanesOf(incident, names, narrow) {
  * @param {string|null} [dash]
  */
 function verticalLine(x1, y1, y2, stroke, width, dash = null) {
-  return svg("line", { x1, x2: x1, y1, y2, stroke, "stroke-width": width,
-    "stroke-dasharray": dash, "stroke-linecap": dash === DOTTED ? "round" : null });
+  return svg("line", {
+    x1,
+    x2: x1,
+    y1,
+    y2,
+    stroke,
+    "stroke-width": width,
+    "stroke-dasharray": dash,
+    "stroke-linecap": dash === DOTTED ? "round" : null,
+  });
 }
 
 /**
@@ -162,8 +187,9 @@ function laneSegment(x, from, to, state = { role: "absent" }) {
   const group = svg("g", { class: `t${termColor(term)}` });
   if (to <= from || role === "absent") return group;
   if (verdict === "cut off") {
-    group.append(...[-10, 10].map((side) =>
-      verticalLine(x + side, from, to, "var(--bad)", 1.5, "1.5 4")));
+    group.append(
+      ...[-10, 10].map((side) => verticalLine(x + side, from, to, "var(--bad)", 1.5, "1.5 4")),
+    );
   }
   if (role === "unknown" || GONE.includes(verdict)) {
     const dashes = verdict === "down" ? DOTTED : "6 6";
@@ -177,7 +203,8 @@ function laneSegment(x, from, to, state = { role: "absent" }) {
   group.append(
     verticalLine(x, from, to, isLeading(state) ? "var(--text)" : "var(--edge)", wide + 2),
     verticalLine(x, from, to, "var(--card)", wide),
-    verticalLine(x, from, to, "var(--fill, var(--edge))", wide, dashes));
+    verticalLine(x, from, to, "var(--fill, var(--edge))", wide, dashes),
+  );
   return group;
 }
 
@@ -199,9 +226,15 @@ function circle(r, fill, stroke, dash = null) {
  * @param {string} [fill]
  */
 function centeredIcon(name, size, stroke, fill = "none") {
-  return svg("path", { d: iconPath(name), fill, stroke, "stroke-width": 1.8,
-    "stroke-linecap": "round", "stroke-linejoin": "round",
-    transform: `scale(${size / 16}) translate(-8 -8)` });
+  return svg("path", {
+    d: iconPath(name),
+    fill,
+    stroke,
+    "stroke-width": 1.8,
+    "stroke-linecap": "round",
+    "stroke-linejoin": "round",
+    transform: `scale(${size / 16}) translate(-8 -8)`,
+  });
 }
 
 /** @param {Step} row */
@@ -209,16 +242,28 @@ function stepMarker({ icon: iconName }) {
   const [card, text, bad] = ["var(--card)", "var(--text)", "var(--bad)"];
   switch (iconName) {
     case "elected":
-      return [circle(13, "var(--fill, var(--card))", text),
-        centeredIcon("crown", 15, "var(--ink)", "var(--ink)")];
-    case "stop": return [circle(11, card, bad), centeredIcon("cross", 11, bad)];
+      return [
+        circle(13, "var(--fill, var(--card))", text),
+        centeredIcon("crown", 15, "var(--ink)", "var(--ink)"),
+      ];
+    case "stop":
+      return [circle(11, card, bad), centeredIcon("cross", 11, bad)];
     case "cut":
-      return [svg("path", { d: "M-13 0H13", stroke: card, "stroke-width": 9 }),
-        svg("path", { d: "M-12-3.5H12M-12 3.5H12", stroke: bad, "stroke-width": 2.2,
-          "stroke-linecap": "round" })];
-    case "ask": return [circle(8, card, text, "3.2 2.4")];
-    case "slow": return [circle(10, card, bad), centeredIcon("clock", 15, bad)];
-    default: return [circle(iconName === "back" ? 8 : 6, card, text)];
+      return [
+        svg("path", { d: "M-13 0H13", stroke: card, "stroke-width": 9 }),
+        svg("path", {
+          d: "M-12-3.5H12M-12 3.5H12",
+          stroke: bad,
+          "stroke-width": 2.2,
+          "stroke-linecap": "round",
+        }),
+      ];
+    case "ask":
+      return [circle(8, card, text, "3.2 2.4")];
+    case "slow":
+      return [circle(10, card, bad), centeredIcon("clock", 15, bad)];
+    default:
+      return [circle(iconName === "back" ? 8 : 6, card, text)];
   }
 }
 
@@ -229,21 +274,34 @@ function stepMarker({ icon: iconName }) {
  * @param {number} y
  */
 function voteArcs(from, replies, y) {
-  const line = (/** @type {string} */ d) => [["var(--card)", 5], ["var(--text)", 1.7]]
-    .map(([stroke, width]) => svg("path", { d, fill: "none", stroke, "stroke-width": width }));
+  const line = (/** @type {string} */ d) =>
+    [
+      ["var(--card)", 5],
+      ["var(--text)", 1.7],
+    ].map(([stroke, width]) => svg("path", { d, fill: "none", stroke, "stroke-width": width }));
   const at = (/** @type {number} */ x, /** @type {SVGElement[]} */ ...parts) =>
     svg("g", { transform: `translate(${x} ${y})` }, ...parts);
   if (replies.length > 2) {
     const all = [from, ...replies.map(([x]) => x)];
-    return [...line(`M${Math.min(...all)} ${y}H${Math.max(...all)}`),
-      ...replies.map(([x, granted]) => at(x, granted
-        ? circle(4, "var(--text)", "var(--card)") : circle(4, "var(--card)", "var(--bad)")))];
+    return [
+      ...line(`M${Math.min(...all)} ${y}H${Math.max(...all)}`),
+      ...replies.map(([x, granted]) =>
+        at(
+          x,
+          granted
+            ? circle(4, "var(--text)", "var(--card)")
+            : circle(4, "var(--card)", "var(--bad)"),
+        ),
+      ),
+    ];
   }
   return replies.flatMap(([x, granted]) => {
     const color = granted ? "var(--text)" : "var(--bad)";
     const end = x - Math.sign(x - from) * 8;
-    return [...line(`M${from} ${y}Q${(from + x) / 2} ${y - 17} ${end} ${y - 3}`),
-      at(x, circle(8, "var(--card)", color), centeredIcon(granted ? "check" : "cross", 9, color))];
+    return [
+      ...line(`M${from} ${y}Q${(from + x) / 2} ${y - 17} ${end} ${y - 3}`),
+      at(x, circle(8, "var(--card)", color), centeredIcon(granted ? "check" : "cross", 9, color)),
+    ];
   });
 }
 
@@ -276,7 +334,7 @@ class Grid {
 
   /** @param {number} index -1 is the top, and the index after the last step is the bottom. */
   yOfStep(index) {
-    return index < 0 ? this.lanes.top : this.ys[index] ?? this.end;
+    return index < 0 ? this.lanes.top : (this.ys[index] ?? this.end);
   }
 }
 
@@ -289,8 +347,13 @@ function outageBand(grid, index) {
   const { gap, members } = grid.lanes;
   const y = grid.yOfStep(index);
   const height = Math.max(grid.yOfStep(index + 1) - y, 0);
-  return svg("rect",
-    { x: 0, y, width: gap * members.length + MARGINS_PX, height, fill: "var(--panel)" });
+  return svg("rect", {
+    x: 0,
+    y,
+    width: gap * members.length + MARGINS_PX,
+    height,
+    fill: "var(--panel)",
+  });
 }
 
 /** @param {Grid} grid */
@@ -299,7 +362,8 @@ function laneLabels(grid) {
   const y = top - LABEL_RAISE_PX;
   return labels.map((label, lane) => {
     const x = grid.xOfLane(lane);
-    const place = rotated ? { transform: `translate(${x - 2} ${y + 1}) rotate(-45)` }
+    const place = rotated
+      ? { transform: `translate(${x - 2} ${y + 1}) rotate(-45)` }
       : { x, y, "text-anchor": "middle" };
     return svg("text", place, label);
   });
@@ -314,10 +378,12 @@ function laneLines(grid, incident) {
   const { members } = grid.lanes;
   const sharing = presentMembers(incident, grid.names).find((at) => !members.includes(at)) ?? -1;
   const rows = [incident.before, ...incident.steps.map((step) => step.states)];
-  return members.flatMap((member, lane) => rows.map((states, row) => {
-    const state = states[member] ?? states[sharing];
-    return laneSegment(grid.xOfLane(lane), grid.yOfStep(row - 1), grid.yOfStep(row), state);
-  }));
+  return members.flatMap((member, lane) =>
+    rows.map((states, row) => {
+      const state = states[member] ?? states[sharing];
+      return laneSegment(grid.xOfLane(lane), grid.yOfStep(row - 1), grid.yOfStep(row), state);
+    }),
+  );
 }
 
 /**
@@ -363,7 +429,8 @@ export function drawDiagram(picture, lanes, incident, names, ys, end) {
     ...laneLabels(grid),
     ...laneLines(grid, incident),
     ...steps.flatMap((step, index) => stepVotes(grid, step, index)),
-    ...steps.map((step, index) => placedMarker(grid, step, index)));
+    ...steps.map((step, index) => placedMarker(grid, step, index)),
+  );
 }
 
 /**
@@ -374,15 +441,24 @@ export function drawDiagram(picture, lanes, incident, names, ys, end) {
 export function thumbnail(incident, names) {
   const members = laneMembers(incident, names);
   const states = [incident.before, ...incident.steps.map((row) => row.states)];
-  const [gap, rowHeight] =
-    [members.length > 3 ? 24 / (members.length - 1) : 10, 34 / states.length];
-  const lines = members.flatMap((member, i) => states.map((state, row) => {
-    const { role, term = 0, state: verdict = "" } = state[member] ?? { role: "follower" };
-    if (role === "absent" || GONE.includes(verdict)) return "";
-    const line = verticalLine(3 + i * gap, 1 + row * rowHeight, 1 + (row + 1) * rowHeight,
-      "var(--fill, var(--edge))", (role === "leader" ? 6 : 2.4) * (members.length > 5 ? 0.5 : 1));
-    return svg("g", { class: `t${termColor(term)}` }, line);
-  }));
+  const [gap, rowHeight] = [
+    members.length > 3 ? 24 / (members.length - 1) : 10,
+    34 / states.length,
+  ];
+  const lines = members.flatMap((member, i) =>
+    states.map((state, row) => {
+      const { role, term = 0, state: verdict = "" } = state[member] ?? { role: "follower" };
+      if (role === "absent" || GONE.includes(verdict)) return "";
+      const line = verticalLine(
+        3 + i * gap,
+        1 + row * rowHeight,
+        1 + (row + 1) * rowHeight,
+        "var(--fill, var(--edge))",
+        (role === "leader" ? 6 : 2.4) * (members.length > 5 ? 0.5 : 1),
+      );
+      return svg("g", { class: `t${termColor(term)}` }, line);
+    }),
+  );
   return svg("svg", { class: "mini", viewBox: "0 0 30 36", "aria-hidden": "true" }, ...lines);
 }
 
@@ -396,10 +472,26 @@ const LEGEND = /** @type {const} */ ([
 ]);
 
 export function legend() {
-  return el("ul", { class: "reading" }, ...LEGEND.map(([role, term, iconName, title, text]) =>
-    el("li", {}, svg("svg", { "aria-hidden": "true" },
-      laneSegment(16, 0, 52, { role, term, state: role === "down" ? role : "" }),
-      iconName && svg("g", { transform: "translate(16 26)" },
-        ...stepMarker({ icon: iconName, at: 0, member: "", text: [], states: [] }))),
-    el("span", {}, el("b", {}, title), el("small", {}, text)))));
+  return el(
+    "ul",
+    { class: "reading" },
+    ...LEGEND.map(([role, term, iconName, title, text]) =>
+      el(
+        "li",
+        {},
+        svg(
+          "svg",
+          { "aria-hidden": "true" },
+          laneSegment(16, 0, 52, { role, term, state: role === "down" ? role : "" }),
+          iconName &&
+            svg(
+              "g",
+              { transform: "translate(16 26)" },
+              ...stepMarker({ icon: iconName, at: 0, member: "", text: [], states: [] }),
+            ),
+        ),
+        el("span", {}, el("b", {}, title), el("small", {}, text)),
+      ),
+    ),
+  );
 }

@@ -29,11 +29,25 @@ export class InspectorView extends HTMLElement {
     this.effects = el("ul", { class: "chain" });
     this.keys = el("p");
     this.code = el("pre", { tabindex: 0, "aria-label": "event fields" });
-    this.body = el("div", {},
-      el("p", {}, this.headline), this.meta, this.keys, el("h3", {}, "Causes"), this.causes,
-      el("h3", {}, "Effects"), this.effects, el("h3", {}, "All fields"), this.code);
-    this.hint = el("p", { class: "muted" }, "Showing the latest event. ",
-      "Select an event, arrow or cell to pause there.");
+    this.body = el(
+      "div",
+      {},
+      el("p", {}, this.headline),
+      this.meta,
+      this.keys,
+      el("h3", {}, "Causes"),
+      this.causes,
+      el("h3", {}, "Effects"),
+      this.effects,
+      el("h3", {}, "All fields"),
+      this.code,
+    );
+    this.hint = el(
+      "p",
+      { class: "muted" },
+      "Showing the latest event. ",
+      "Select an event, arrow or cell to pause there.",
+    );
   }
 
   connectedCallback() {
@@ -48,20 +62,34 @@ export class InspectorView extends HTMLElement {
     const n = hasSelection ? store.selected : -1;
     this.body.hidden = !hasSelection;
     const event = store.journal.event(n);
-    const key =
-      `${n} ${event ? 1 : 0} ${store.journal.first} ${hasSelection ? store.chain.length : 0}`;
+    const key = `${n} ${event ? 1 : 0} ${store.journal.first} ${hasSelection ? store.chain.length : 0}`;
     if (!hasSelection || key === this.key) return;
     this.key = key;
     const row = store.journal.row(n);
     setText(this.headline, sanitize(row?.text ?? "", 300));
-    setText(this.meta, [event ? sanitize(idOf(event), 60) : "",
-      timeOfDay(row?.time ?? NaN), sanitize(row?.type ?? "", 30), sanitize(row?.location ?? "", 40),
-      paperSection(row?.type ?? "")].filter(Boolean).join(" · "));
-    this.keys.replaceChildren(...event ? keyButtons(event) : []);
+    setText(
+      this.meta,
+      [
+        event ? sanitize(idOf(event), 60) : "",
+        timeOfDay(row?.time ?? NaN),
+        sanitize(row?.type ?? "", 30),
+        sanitize(row?.location ?? "", 40),
+        paperSection(row?.type ?? ""),
+      ]
+        .filter(Boolean)
+        .join(" · "),
+    );
+    this.keys.replaceChildren(...(event ? keyButtons(event) : []));
     const chain = store.chain.slice(1);
-    this.causes.replaceChildren(...this.#items(store, chain.slice(0, CHAIN_SHOWN),
-      event?.cause && chain.length === 0 ? "its cause is not loaded"
-        : "no earlier event: a timer, a client or startup"));
+    this.causes.replaceChildren(
+      ...this.#items(
+        store,
+        chain.slice(0, CHAIN_SHOWN),
+        event?.cause && chain.length === 0
+          ? "its cause is not loaded"
+          : "no earlier event: a timer, a client or startup",
+      ),
+    );
     const effects = effectsOf(store.journal, n);
     this.effects.replaceChildren(...this.#items(store, effects.slice(0, CHAIN_SHOWN), "none"));
     setText(this.code, sanitizeBlock(formatJson(event?.d ?? {}), FIELDS_MAX));
@@ -76,9 +104,16 @@ export class InspectorView extends HTMLElement {
     if (list.length === 0) return [el("li", { class: "muted" }, emptyText)];
     return list.map((n) => {
       const row = store.journal.row(n);
-      return el("li", { class: `f-${row?.kind.family ?? "node"}` },
-        el("button", { class: "plain", "data-n": n },
-          icon(row?.kind.icon ?? "dot"), bdi(row?.text ?? "", 120)));
+      return el(
+        "li",
+        { class: `f-${row?.kind.family ?? "node"}` },
+        el(
+          "button",
+          { class: "plain", "data-n": n },
+          icon(row?.kind.icon ?? "dot"),
+          bdi(row?.text ?? "", 120),
+        ),
+      );
     });
   }
 }
@@ -104,9 +139,16 @@ export class EventDetails {
     this.code = el("pre", { tabindex: 0, "aria-label": "the event as JSON" });
     const copy = el("button", {}, "Copy JSON");
     copy.addEventListener("click", onCopy);
-    this.element = el("div", { class: "open", role: "row", hidden: true },
-      el("div", { role: "gridcell" },
-        el("div", { class: "open-head" }, this.title, copy), this.code));
+    this.element = el(
+      "div",
+      { class: "open", role: "row", hidden: true },
+      el(
+        "div",
+        { role: "gridcell" },
+        el("div", { class: "open-head" }, this.title, copy),
+        this.code,
+      ),
+    );
     this.n = -1;
     this.height = 0;
   }

@@ -44,7 +44,7 @@ export class LeaderTimelineView extends HTMLElement {
     const begin = shown[0]?.from ?? 0;
     // Round the live end up, so that the bar is not rebuilt for changes too small to see.
     const step = Math.max((clock - begin) / STEPS, 1e6);
-    const end = live ? Math.ceil(clock / step) * step : shown.at(-1)?.to ?? 0;
+    const end = live ? Math.ceil(clock / step) * step : (shown.at(-1)?.to ?? 0);
     this.hidden = shown.length === 0;
     const key = JSON.stringify([shown, end, live]);
     if (key !== this.key) {
@@ -73,18 +73,31 @@ export class LeaderTimelineView extends HTMLElement {
   #fill(periods, end, live) {
     Object.assign(this, { from: periods[0]?.from ?? 0, to: end });
     const parts = periods.map(({ from, leader, term = 0 }, i) => {
-      const part = el("span", { class: leader === null ? "none" : `t${termColor(term)}`,
-        title: leader === null ? "no leader" : `${sanitize(leader)}, term ${term}` },
-      leader && el("b", {}, sanitize(leader, 40)));
+      const part = el(
+        "span",
+        {
+          class: leader === null ? "none" : `t${termColor(term)}`,
+          title: leader === null ? "no leader" : `${sanitize(leader)}, term ${term}`,
+        },
+        leader && el("b", {}, sanitize(leader, 40)),
+      );
       // Extend each period to the start of the next; any gap between them is too narrow to see.
       const [left, right] = [from, periods[i + 1]?.from ?? end].map((time) =>
-        this.#percentAt(time));
+        this.#percentAt(time),
+      );
       part.style.setProperty("left", left ?? "");
       part.style.setProperty("right", `calc(100% - ${right})`);
       return part;
     });
-    setAttribute(this.bar, "aria-label", periods.map(({ leader, term }) =>
-      (leader === null ? "no leader" : `${sanitize(leader)}, term ${term}`)).join("; then "));
+    setAttribute(
+      this.bar,
+      "aria-label",
+      periods
+        .map(({ leader, term }) =>
+          leader === null ? "no leader" : `${sanitize(leader)}, term ${term}`,
+        )
+        .join("; then "),
+    );
     this.bar.replaceChildren(...parts, this.at);
     setText(this.since, `Leaders since ${dayTime(this.from, live ? end : Date.now() * 1000)}`);
     setText(this.until, live ? "now" : dayTime(end, this.from));
@@ -94,8 +107,9 @@ export class LeaderTimelineView extends HTMLElement {
   /** Hides the names that do not fit in their periods. */
   #hideClippedNames() {
     const names = [...this.bar.querySelectorAll("b")];
-    const fits = names.map(({ offsetWidth, parentElement }) =>
-      offsetWidth + 14 <= (parentElement?.offsetWidth ?? 0));
+    const fits = names.map(
+      ({ offsetWidth, parentElement }) => offsetWidth + 14 <= (parentElement?.offsetWidth ?? 0),
+    );
     names.forEach((name, i) => name.classList.toggle("hides", !fits[i]));
   }
 }

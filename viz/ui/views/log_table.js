@@ -47,7 +47,8 @@ export class LogTable {
     this.heads = Array.from({ length: columns }, () => el("th", { scope: "col" }));
     this.element.replaceChildren(
       el("thead", {}, el("tr", {}, el("td", { class: "corner" }), ...this.heads)),
-      el("tbody", {}, ...this.rows.map((row) => row.element)));
+      el("tbody", {}, ...this.rows.map((row) => row.element)),
+    );
   }
 }
 
@@ -58,9 +59,14 @@ class LogRow {
    */
   constructor(name, columns) {
     this.cells = Array.from({ length: columns }, () =>
-      el("td", {}, el("div", {}, el("span"), " ", el("b"))));
-    this.element = el("tr", {}, el("th", { scope: "row" }, bdi(name, 9), icon("crown")),
-      ...this.cells);
+      el("td", {}, el("div", {}, el("span"), " ", el("b"))),
+    );
+    this.element = el(
+      "tr",
+      {},
+      el("th", { scope: "row" }, bdi(name, 9), icon("crown")),
+      ...this.cells,
+    );
   }
 }
 

@@ -50,10 +50,17 @@ export class LogGridView extends HTMLElement {
   }
 
   connectedCallback() {
-    const legend = el("span", { class: "key" }, legendItem("solid", "committed"),
-      legendItem("dashed", "uncommitted"));
-    this.append(panelHead("Logs", legend, el("span", { class: "tail" }, this.earlier, this.later)),
-      this.table.element, this.lost);
+    const legend = el(
+      "span",
+      { class: "key" },
+      legendItem("solid", "committed"),
+      legendItem("dashed", "uncommitted"),
+    );
+    this.append(
+      panelHead("Logs", legend, el("span", { class: "tail" }, this.earlier, this.later)),
+      this.table.element,
+      this.lost,
+    );
   }
 
   /** @param {1|-1} direction */
@@ -69,7 +76,9 @@ export class LogGridView extends HTMLElement {
     if (width === 0) return;
     const { model } = store;
     const state = store.shownState;
-    const shown = nodeNames(state).filter((name) => model.nodes.has(name)).slice(0, NODES_SHOWN);
+    const shown = nodeNames(state)
+      .filter((name) => model.nodes.has(name))
+      .slice(0, NODES_SHOWN);
     const sides = sidesOf(shown, state?.faults ?? []);
     const names = sides.flat();
     this.columns = clamp(Math.floor((width / stageZoom() - NAME_PX) / CELL_PX), 2, COLUMNS_MAX);
@@ -133,8 +142,10 @@ export class LogGridView extends HTMLElement {
  * @param {import("../core/tree.js").EntryTree} tree
  */
 function firstActiveIndex(nodes, columns, tree) {
-  const longest = nodes.reduce((best, node) => (node.last > (best?.last ?? -1) ? node : best),
-    nodes[0]);
+  const longest = nodes.reduce(
+    (best, node) => (node.last > (best?.last ?? -1) ? node : best),
+    nodes[0],
+  );
   const last = longest?.last ?? 0;
   const commit = Math.max(...nodes.map((node) => node.commit), 0);
   let first = Math.max(Math.min(last + 1 - columns, commit), 1);
@@ -161,10 +172,17 @@ function drawEntry(cell, i, node, term, entry, reference) {
     marks.push(i <= node.commit ? "committed" : "appended");
     if (entry && reference && entry.h !== reference.h) marks.push("other");
   }
-  drawCell(cell, present
-    ? { marks, term, content: entryLabel(entry, CELL_CHARS),
-      title: describe(i, term, entry, i <= node.commit) }
-    : { marks, term: 0, content: "", title: null });
+  drawCell(
+    cell,
+    present
+      ? {
+          marks,
+          term,
+          content: entryLabel(entry, CELL_CHARS),
+          title: describe(i, term, entry, i <= node.commit),
+        }
+      : { marks, term: 0, content: "", title: null },
+  );
   setAttribute(cell, "data-n", present && entry ? String(entry.n) : null);
 }
 

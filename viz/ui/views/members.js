@@ -29,17 +29,37 @@ const [WIDTH, HEIGHT] = [48, 20];
 
 /** @type {Column[]} */
 const COLUMNS = [
-  { series: "fsync_p99_us", title: "fsync p99", format: formatDuration, floor: 25e3,
-    cause: "slow-disk" },
-  { series: "rtt_us", title: "Round trip", format: formatDuration, floor: 10e3,
-    cause: "slow-link" },
-  { series: "lag", title: "Lag (entries)", format: formatCount, floor: 100,
-    cause: "replication-lag" },
+  {
+    series: "fsync_p99_us",
+    title: "fsync p99",
+    format: formatDuration,
+    floor: 25e3,
+    cause: "slow-disk",
+  },
+  {
+    series: "rtt_us",
+    title: "Round trip",
+    format: formatDuration,
+    floor: 10e3,
+    cause: "slow-link",
+  },
+  {
+    series: "lag",
+    title: "Lag (entries)",
+    format: formatCount,
+    floor: 100,
+    cause: "replication-lag",
+  },
   { series: "requests", title: "Requests/s", format: formatCount, floor: 10 },
   { series: "request_p99_us", title: "Request p99", format: formatDuration, floor: 50e3 },
-  { series: "db_bytes", title: "Size / quota", floor: 2 ** 20, cause: "quota-exceeded",
+  {
+    series: "db_bytes",
+    title: "Size / quota",
+    floor: 2 ** 20,
+    cause: "quota-exceeded",
     format: (bytes, { quota_bytes: quota, memory_scarcer: isMemoryQuota }) =>
-      formatSize(bytes) + (quota > 0 && !isMemoryQuota ? ` / ${formatSize(quota)}` : "") },
+      formatSize(bytes) + (quota > 0 && !isMemoryQuota ? ` / ${formatSize(quota)}` : ""),
+  },
 ];
 
 /**
@@ -55,12 +75,15 @@ function sparkline(member, series, top, span, now) {
     const value = member[series][i] ?? null;
     if (value === null || now - at > WINDOW_US) return;
     const x = WIDTH * (1 - Math.max(now - at, 0) / span);
-    const point = `${x.toFixed(1)} ${(HEIGHT - 1 - (HEIGHT - 2) * value / top).toFixed(1)}`;
+    const point = `${x.toFixed(1)} ${(HEIGHT - 1 - ((HEIGHT - 2) * value) / top).toFixed(1)}`;
     path += at - previous > GAP_US ? `M${point}h0` : `L${point}`;
     previous = at;
   });
-  return svg("svg", { width: WIDTH, height: HEIGHT, "aria-hidden": "true" },
-    svg("path", { d: path }));
+  return svg(
+    "svg",
+    { width: WIDTH, height: HEIGHT, "aria-hidden": "true" },
+    svg("path", { d: path }),
+  );
 }
 
 /**
@@ -85,8 +108,12 @@ function describeProcess(member) {
   if (left !== null) {
     expiry = left <= 0 ? "certificate expired" : `certificate expires in ${formatDuration(left)}`;
   }
-  const parts = [address, version && `version ${version}`,
-    uptime === null ? "" : `up ${formatDuration(uptime)}`, expiry];
+  const parts = [
+    address,
+    version && `version ${version}`,
+    uptime === null ? "" : `up ${formatDuration(uptime)}`,
+    expiry,
+  ];
   return sanitize(parts.filter(Boolean).join(" · "));
 }
 
@@ -107,8 +134,13 @@ export class MembersView extends HTMLElement {
     const titles = ["Member", ...COLUMNS.map(({ title }) => title)];
     this.replaceChildren(
       el("h2", { class: "part" }, "Members", el("span", {}, "last minute"), this.transfer),
-      el("table", { class: "member-table" }, el("thead", {},
-        el("tr", {}, ...titles.map((title) => el("th", { scope: "col" }, title)))), this.rows));
+      el(
+        "table",
+        { class: "member-table" },
+        el("thead", {}, el("tr", {}, ...titles.map((title) => el("th", { scope: "col" }, title)))),
+        this.rows,
+      ),
+    );
   }
 
   /** @param {import("../core/timeline.js").Timeline} timeline */
@@ -124,11 +156,22 @@ export class MembersView extends HTMLElement {
     const key = `${at} ${findings.length} ${roles.join()}`;
     if (key === this.key) return;
     this.key = key;
-    this.rows.replaceChildren(...members.map((member) => el("tr", {},
-      el("th", { scope: "row" }, bdi(member.id),
-        el("small", {}, displayedRole(member, timeline)),
-        el("span", { class: "process" }, describeProcess(member))),
-      ...COLUMNS.map((column) => this.#cell(member, column, findings)))));
+    this.rows.replaceChildren(
+      ...members.map((member) =>
+        el(
+          "tr",
+          {},
+          el(
+            "th",
+            { scope: "row" },
+            bdi(member.id),
+            el("small", {}, displayedRole(member, timeline)),
+            el("span", { class: "process" }, describeProcess(member)),
+          ),
+          ...COLUMNS.map((column) => this.#cell(member, column, findings)),
+        ),
+      ),
+    );
   }
 
   /**
@@ -141,12 +184,22 @@ export class MembersView extends HTMLElement {
     // The members share one scale, so that an outlier stands out. They also share the quota.
     const top = Math.max(floor, ...members.flatMap((other) => other[series].map(Number)));
     const span = clamp(at - Math.min(...members.flatMap((other) => other.at)), GAP_US, WINDOW_US);
-    const finding = findings.find((candidate) => candidate.cause === cause &&
-      (series === "db_bytes" || candidate.members.includes(member.id)));
-    const value = member.current ? member[series].at(-1) ?? null : null;
-    return el("td", { "data-title": title, class: finding && `is-${finding.severity}` },
-      el("div", {}, sparkline(member, series, top, span, at),
-        el("span", {}, value === null ? "–" : format(value, member))));
+    const finding = findings.find(
+      (candidate) =>
+        candidate.cause === cause &&
+        (series === "db_bytes" || candidate.members.includes(member.id)),
+    );
+    const value = member.current ? (member[series].at(-1) ?? null) : null;
+    return el(
+      "td",
+      { "data-title": title, class: finding && `is-${finding.severity}` },
+      el(
+        "div",
+        {},
+        sparkline(member, series, top, span, at),
+        el("span", {}, value === null ? "–" : format(value, member)),
+      ),
+    );
   }
 
   /** @param {import("../core/timeline.js").Timeline} timeline */

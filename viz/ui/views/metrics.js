@@ -1,8 +1,15 @@
 // The metrics view: charts of the values that each member reports once per second in `node.stat`,
 // on one time axis, with the incidents of that period.
 
-import { delegateClick, el, muted, panelHead, scrollBox, setAttribute, setText }
-  from "../core/dom.js";
+import {
+  delegateClick,
+  el,
+  muted,
+  panelHead,
+  scrollBox,
+  setAttribute,
+  setText,
+} from "../core/dom.js";
 import { sizeOf, syncTheme, themeColor } from "../core/paint.js";
 import { fetchJson, source } from "../core/source.js";
 import { formatValue, membersOf, samplesOf, seriesOf } from "../core/series.js";
@@ -16,18 +23,23 @@ const EVENTS_MAX = 20_000;
 const INCIDENTS_MAX = 20;
 const RANGES_MINUTES = [1, 5, 15];
 const SPAN_MIN_S = 10;
-const NO_METRICS = "There are no metrics for this period. Running graftd nodes report them once " +
-  "per second.";
+const NO_METRICS =
+  "There are no metrics for this period. Running graftd nodes report them once " + "per second.";
 
 /**
  * The field, title and unit of each chart. A chart is hidden if no member reports its field.
  * @type {[string, string, import("../core/series.js").Unit][]}
  */
 const CHARTS = [
-  ["fsync_p99_us", "Disk fsync, p99", "us"], ["rtt_us", "Peer round-trip time", "us"],
-  ["lag", "Replication lag, in entries", ""], ["requests", "Request rate", "/s"],
-  ["request_p99_us", "Request latency, p99", "us"], ["db_bytes", "Store size", "bytes"],
-  ["keys", "Keys", ""], ["cpu", "CPU, of one core", "%"], ["rss", "Resident memory", "bytes"],
+  ["fsync_p99_us", "Disk fsync, p99", "us"],
+  ["rtt_us", "Peer round-trip time", "us"],
+  ["lag", "Replication lag, in entries", ""],
+  ["requests", "Request rate", "/s"],
+  ["request_p99_us", "Request latency, p99", "us"],
+  ["db_bytes", "Store size", "bytes"],
+  ["keys", "Keys", ""],
+  ["cpu", "CPU, of one core", "%"],
+  ["rss", "Resident memory", "bytes"],
 ];
 
 /** @typedef {import("../core/store.js").Store} Store */
@@ -48,18 +60,28 @@ export class MetricsView extends HTMLElement {
     this.incidents = el("ol", { class: "chart-incidents", "aria-label": "incidents" });
     this.incidentsKey = "";
     this.ranges = RANGES_MINUTES.map((minutes) =>
-      el("button", { "data-minutes": minutes }, `${minutes} min`));
-    this.charts = CHARTS.map(([field, title, unit]) => ({ field, chart: new Chart(title, unit,
-      (second) => setText(this.summary, second ? `values at ${clockTime(second * 1000)}` : "")) }));
+      el("button", { "data-minutes": minutes }, `${minutes} min`),
+    );
+    this.charts = CHARTS.map(([field, title, unit]) => ({
+      field,
+      chart: new Chart(title, unit, (second) =>
+        setText(this.summary, second ? `values at ${clockTime(second * 1000)}` : ""),
+      ),
+    }));
     /** @type {() => void} */
     this.onMove = () => {};
   }
 
   connectedCallback() {
     const charts = el("div", { class: "charts" }, ...this.charts.map(({ chart }) => chart.element));
-    this.append(panelHead("Metrics", this.summary,
-      el("span", { class: "tail", role: "group", "aria-label": "time range" }, ...this.ranges)),
-    scrollBox("charts-box", "charts", el("div", {}, this.empty, this.incidents, charts)));
+    this.append(
+      panelHead(
+        "Metrics",
+        this.summary,
+        el("span", { class: "tail", role: "group", "aria-label": "time range" }, ...this.ranges),
+      ),
+      scrollBox("charts-box", "charts", el("div", {}, this.empty, this.incidents, charts)),
+    );
     delegateClick(this, "data-minutes", (minutes) => {
       this.minutes = Number(minutes);
       this.onMove();
@@ -80,13 +102,20 @@ export class MetricsView extends HTMLElement {
     if (!source.local && store.phase.name === "live" && now >= this.pollAt) void this.#poll();
     syncTheme();
     const cursor = store.paused ? store.cursorAt / 1e6 : null;
-    const key = JSON.stringify([this.events?.length, this.events?.at(-1)?.n, cursor, this.minutes,
-      themeColor("text"), timeline.incidents.map(({ to }) => to),
-      this.charts.map(({ chart }) => sizeOf(chart.box).width)]);
+    const key = JSON.stringify([
+      this.events?.length,
+      this.events?.at(-1)?.n,
+      cursor,
+      this.minutes,
+      themeColor("text"),
+      timeline.incidents.map(({ to }) => to),
+      this.charts.map(({ chart }) => sizeOf(chart.box).width),
+    ]);
     if (key === this.key) return;
     this.key = key;
     this.ranges.forEach((button, i) =>
-      setAttribute(button, "aria-pressed", RANGES_MINUTES[i] === this.minutes));
+      setAttribute(button, "aria-pressed", RANGES_MINUTES[i] === this.minutes),
+    );
     const end = store.paused?.n ?? Infinity;
     this.#drawCharts(samplesOf((this.events ?? []).filter(({ n }) => n < end)), cursor);
   }
@@ -95,8 +124,9 @@ export class MetricsView extends HTMLElement {
     const { origin } = this;
     this.pollAt = Infinity;
     // After a failure the charts keep their data. The banner reports a lost connection.
-    const added =
-      await fetchJson(`stats?from=${(this.events?.at(-1)?.n ?? -1) + 1}`).catch(() => null);
+    const added = await fetchJson(`stats?from=${(this.events?.at(-1)?.n ?? -1) + 1}`).catch(
+      () => null,
+    );
     this.pollAt = Date.now() + POLL_MS;
     if (!added || origin !== this.origin) return;
     this.events = (this.events ?? []).concat(added).slice(-EVENTS_MAX);
@@ -111,7 +141,10 @@ export class MetricsView extends HTMLElement {
     const span = this.minutes * 60;
     const members = membersOf(samples);
     // The median keeps one member's wrong clock from moving the range away from the others.
-    const recent = samples.slice(-members.length).map(({ second }) => second).sort((a, b) => a - b);
+    const recent = samples
+      .slice(-members.length)
+      .map(({ second }) => second)
+      .sort((a, b) => a - b);
     const to = Math.min(recent[recent.length >> 1] ?? 0, Math.floor(cursor ?? Infinity) + span / 2);
     const from = clamp(samples[0]?.second ?? 0, to - span, to - SPAN_MIN_S);
     const seconds = Array.from({ length: to - from + 1 }, (_, i) => from + i);
@@ -124,8 +157,10 @@ export class MetricsView extends HTMLElement {
       const lines = seriesOf(samples, members, field, from, to);
       chart.element.hidden = lines.every((line) => line.every((value) => value === null));
       if (chart.element.hidden) continue;
-      setText(chart.note,
-        field === "db_bytes" && quota > 0 ? ` quota ${formatValue(quota, "bytes")}` : "");
+      setText(
+        chart.note,
+        field === "db_bytes" && quota > 0 ? ` quota ${formatValue(quota, "bytes")}` : "",
+      );
       chart.draw(members, [seconds, ...lines], marks, Math.floor(at) - from);
     }
     this.empty.hidden = this.charts.some(({ chart }) => !chart.element.hidden);
@@ -141,20 +176,31 @@ export class MetricsView extends HTMLElement {
   #drawIncidents(from, to) {
     const shown = timeline.incidents
       .filter((item) => item.from < (to + 1) * 1e6 && (item.to ?? Infinity) >= from * 1e6)
-      .slice(0, INCIDENTS_MAX).reverse();
+      .slice(0, INCIDENTS_MAX)
+      .reverse();
     const key = JSON.stringify(shown.map(({ id, level, title }) => [id, level, title]));
     const colorOf = (level = "") => (level === "bad" || level === "warn" ? level : "muted");
     if (key !== this.incidentsKey) {
       this.incidentsKey = key;
-      this.incidents.replaceChildren(...shown.map((incident, i) => {
-        const link = el("a", { class: "w" }, plainText(incident.title));
-        link.href = `#story=${encodeURIComponent(incident.id)}`;
-        return el("li", {}, el("b", { class: `level-${colorOf(incident.level)}` }, i + 1),
-          el("time", { class: "muted" }, clockTime(incident.from / 1000)), link);
-      }));
+      this.incidents.replaceChildren(
+        ...shown.map((incident, i) => {
+          const link = el("a", { class: "w" }, plainText(incident.title));
+          link.href = `#story=${encodeURIComponent(incident.id)}`;
+          return el(
+            "li",
+            {},
+            el("b", { class: `level-${colorOf(incident.level)}` }, i + 1),
+            el("time", { class: "muted" }, clockTime(incident.from / 1000)),
+            link,
+          );
+        }),
+      );
     }
-    return shown.map((incident, i) => ({ from: clamp(incident.from / 1e6, from, to),
-      to: clamp((incident.to ?? Infinity) / 1e6, from, to), color: colorOf(incident.level),
-      label: String(i + 1) }));
+    return shown.map((incident, i) => ({
+      from: clamp(incident.from / 1e6, from, to),
+      to: clamp((incident.to ?? Infinity) / 1e6, from, to),
+      color: colorOf(incident.level),
+      label: String(i + 1),
+    }));
   }
 }

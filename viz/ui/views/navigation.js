@@ -8,8 +8,11 @@ export function initNavigation() {
   document.addEventListener("click", ({ target }) => {
     // These items show their result in their own text.
     if (target instanceof Element && target.closest("#link, #theme")) return;
-    setAttribute(button, "aria-expanded",
-      target instanceof Node && button.contains(target) && button.ariaExpanded !== "true");
+    setAttribute(
+      button,
+      "aria-expanded",
+      target instanceof Node && button.contains(target) && button.ariaExpanded !== "true",
+    );
   });
   document.addEventListener("keydown", ({ key }) => {
     if (key === "Escape") setAttribute(button, "aria-expanded", false);

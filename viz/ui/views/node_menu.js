@@ -21,10 +21,23 @@ export class NodeMenu {
     this.isolate = el("button");
     this.delay = el("button", { "data-time": "10s" });
     this.faults = el("div", { class: "buttons" }, this.kill, this.pause, this.isolate, this.delay);
-    this.element = el("div", { class: "node-menu", role: "group" },
-      el("p", {}, this.title, " ", this.facts), this.form.element, this.faults);
-    delegateClick(this.faults, "data-do", (action, button) => void actions.run(
-      { action, node: this.name, time: button.getAttribute("data-time") ?? undefined }));
+    this.element = el(
+      "div",
+      { class: "node-menu", role: "group" },
+      el("p", {}, this.title, " ", this.facts),
+      this.form.element,
+      this.faults,
+    );
+    delegateClick(
+      this.faults,
+      "data-do",
+      (action, button) =>
+        void actions.run({
+          action,
+          node: this.name,
+          time: button.getAttribute("data-time") ?? undefined,
+        }),
+    );
   }
 
   /**
@@ -51,10 +64,18 @@ export class NodeMenu {
     const canRestart = timeline.vizor.isDemo;
     toggle(this.kill, isDown && canRestart, ["kill", "Kill"], ["restart", "Restart"]);
     toggle(this.pause, node.state === "paused", ["pause", "Pause"], ["resume", "Resume"]);
-    toggle(this.isolate, own.some(({ cut, peer }) => cut && !peer),
-      ["isolate", "Isolate"], ["clear", "Reconnect"]);
-    toggle(this.delay, own.some(({ kind }) => kind === "delay"),
-      ["delay", "Delay 10 s"], ["clear", "End delay"]);
+    toggle(
+      this.isolate,
+      own.some(({ cut, peer }) => cut && !peer),
+      ["isolate", "Isolate"],
+      ["clear", "Reconnect"],
+    );
+    toggle(
+      this.delay,
+      own.some(({ kind }) => kind === "delay"),
+      ["delay", "Delay 10 s"],
+      ["clear", "End delay"],
+    );
     this.kill.disabled = isDown && !canRestart;
     this.pause.disabled = isDown;
     this.isolate.disabled = isHalted(node);

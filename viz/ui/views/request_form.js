@@ -9,16 +9,39 @@ export class RequestForm {
    * @param {boolean} hasReads
    */
   constructor(target, hasReads) {
-    this.input = el("input",
-      { "aria-label": "key=value", title: "a key and a value, such as x=1" });
-    Object.assign(this.input,
-      { required: true, pattern: "[^=]+(=.*)?", spellcheck: false, autocapitalize: "off" });
+    this.input = el("input", {
+      "aria-label": "key=value",
+      title: "a key and a value, such as x=1",
+    });
+    Object.assign(this.input, {
+      required: true,
+      pattern: "[^=]+(=.*)?",
+      spellcheck: false,
+      autocapitalize: "off",
+    });
     this.write = el("button", { class: "primary" }, "Write");
-    const reads = hasReads ? [
-      el("button", { type: "button", "data-read": "linearizable",
-        title: "a linearizable read, which a quorum confirms" }, "Read"),
-      el("button", { type: "button", "data-read": "local",
-        title: "this node’s own copy, which may be outdated" }, "Local read")] : [];
+    const reads = hasReads
+      ? [
+          el(
+            "button",
+            {
+              type: "button",
+              "data-read": "linearizable",
+              title: "a linearizable read, which a quorum confirms",
+            },
+            "Read",
+          ),
+          el(
+            "button",
+            {
+              type: "button",
+              "data-read": "local",
+              title: "this node’s own copy, which may be outdated",
+            },
+            "Local read",
+          ),
+        ]
+      : [];
     this.element = el("form", {}, this.input, this.write, ...reads);
     this.input.addEventListener("input", () => actions.setDraft(this.input.value));
     this.element.addEventListener("submit", (event) => {

@@ -15,8 +15,10 @@ const PART_MAX = 300;
  * @param {string} text
  */
 function cleanText(text) {
-  return sanitize(text, PART_MAX)
-    .replace(/(\d) (ms|s|seconds|minutes|hours|days|[kMG]B)\b/g, "$1\u00a0$2");
+  return sanitize(text, PART_MAX).replace(
+    /(\d) (ms|s|seconds|minutes|hours|days|[kMG]B)\b/g,
+    "$1\u00a0$2",
+  );
 }
 
 /**
@@ -65,6 +67,7 @@ export function plainText(text = []) {
  * @param {Text[]} texts
  */
 export function renderHeadline(texts) {
-  return texts.flatMap((text) => plainText(text).split(/(?<=[^.]\.) (?=\S)/))
+  return texts
+    .flatMap((text) => plainText(text).split(/(?<=[^.]\.) (?=\S)/))
     .flatMap((sentence) => [el("span", { class: "say" }, sentence), " "]);
 }

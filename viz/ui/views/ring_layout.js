@@ -32,8 +32,9 @@ export class RingLayout {
     this.zoom = zoom;
     this.isWide = width >= WIDE_PX * zoom;
     const count = names.length;
-    this.radius = zoom * clamp((this.isWide ? 200 : 160) / Math.max(count, 1), 16,
-      this.isWide ? 34 : narrow.radius);
+    this.radius =
+      zoom *
+      clamp((this.isWide ? 200 : 160) / Math.max(count, 1), 16, this.isWide ? 34 : narrow.radius);
     const labelHeight = (this.isWide ? 30 : narrow.labelHeight) * zoom;
     /** True if the label of the top node has room beside it. */
     this.isLarge = this.isWide && count <= 5;
@@ -48,10 +49,13 @@ export class RingLayout {
     const x = this.isLarge ? Math.max(this.rx + this.radius + LEFT_PX * zoom, 0.42 * width) : width;
     this.center = { x: Math.min(x, width / 2), y: count === 1 ? height / 2 : above + this.ry };
     /** @type {Map<string, Place>} */
-    this.places = new Map(this.order.map((name, i) =>
-      [name, { ...this.#pointAt(i), label: this.#labelSide(i) }]));
+    this.places = new Map(
+      this.order.map((name, i) => [name, { ...this.#pointAt(i), label: this.#labelSide(i) }]),
+    );
     /** One line for each side but the largest. @type {[Point, Point][]} */
-    this.partitions = [...sides].sort((a, b) => b.length - a.length).slice(1)
+    this.partitions = [...sides]
+      .sort((a, b) => b.length - a.length)
+      .slice(1)
       .map((side) => this.#separate(side));
   }
 
@@ -63,8 +67,10 @@ export class RingLayout {
   /** @param {number} position */
   #pointAt(position) {
     const angle = this.#angleAt(position);
-    return { x: this.center.x + this.rx * Math.cos(angle),
-      y: this.center.y + this.ry * Math.sin(angle) };
+    return {
+      x: this.center.x + this.rx * Math.cos(angle),
+      y: this.center.y + this.ry * Math.sin(angle),
+    };
   }
 
   /**
@@ -90,8 +96,10 @@ export class RingLayout {
       const [a, b] = [this.#pointAt(position - 1), this.#pointAt(position)];
       return { x: (a.x + b.x) / 2, y: (a.y + b.y) / 2 };
     };
-    const [from, to] = this.order.length === 2
-      ? [this.#pointAt(0.5), this.#pointAt(1.5)] : [between(start), between(start + side.length)];
+    const [from, to] =
+      this.order.length === 2
+        ? [this.#pointAt(0.5), this.#pointAt(1.5)]
+        : [between(start), between(start + side.length)];
     const overhang = (70 * this.zoom) / (Math.hypot(to.x - from.x, to.y - from.y) || 1);
     return [along(from, to, -overhang), along(from, to, 1 + overhang)];
   }
@@ -102,11 +110,13 @@ export class RingLayout {
    * @param {Point} to
    */
   crossing(from, to) {
-    const fractions = this.partitions.map(([a, b]) => {
-      const side = (/** @type {Point} */ p) =>
-        (b.x - a.x) * (p.y - a.y) - (b.y - a.y) * (p.x - a.x);
-      return side(from) / (side(from) - side(to));
-    }).filter((fraction) => fraction > 0 && fraction < 1);
+    const fractions = this.partitions
+      .map(([a, b]) => {
+        const side = (/** @type {Point} */ p) =>
+          (b.x - a.x) * (p.y - a.y) - (b.y - a.y) * (p.x - a.x);
+        return side(from) / (side(from) - side(to));
+      })
+      .filter((fraction) => fraction > 0 && fraction < 1);
     return fractions.length > 0 ? Math.min(...fractions) : 0.5;
   }
 
@@ -124,8 +134,8 @@ export class RingLayout {
     for (let x = Math.max(right - width, 0); x >= 0; x -= 8) {
       for (let y = top; y <= Math.max(this.size.height - height, 0); y += 8) {
         const box = { x, y, width, height };
-        let cost = 6 * Math.hypot(clamp(own.x, x, x + width) - own.x,
-          clamp(own.y, y, y + height) - own.y);
+        let cost =
+          6 * Math.hypot(clamp(own.x, x, x + width) - own.x, clamp(own.y, y, y + height) - own.y);
         for (const [other, place] of this.places) {
           cost += (other === name ? 50 : 2) * overlap(box, this.#nodeBox(place));
           cost += overlap(box, this.#labelBox(place)) * (other === name ? 2 : 0.7);
@@ -146,8 +156,12 @@ export class RingLayout {
   #labelBox({ x, y, label }) {
     const [width, height] = [0.7 * LABEL.width * this.zoom, 0.7 * LABEL.height * this.zoom];
     const [dx = 0, dy = 0] = { left: [-1, 0], right: [1, 0], above: [0, -1], below: [0, 1] }[label];
-    return { x: x - width / 2 + dx * (this.radius + width / 2), width, height,
-      y: y - height / 2 + dy * (this.radius + height / 2) };
+    return {
+      x: x - width / 2 + dx * (this.radius + width / 2),
+      width,
+      height,
+      y: y - height / 2 + dy * (this.radius + height / 2),
+    };
   }
 }
 
@@ -168,7 +182,8 @@ export function along(from, to, fraction) {
  */
 function startsOf(order, side) {
   return order.flatMap((name, i) =>
-    (side.includes(name) && !side.includes(order.at(i - 1) ?? "") ? [i] : []));
+    side.includes(name) && !side.includes(order.at(i - 1) ?? "") ? [i] : [],
+  );
 }
 
 /**

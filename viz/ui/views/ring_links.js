@@ -34,8 +34,11 @@ export class RingLinks {
    * @param {RingLayout} layout
    */
   draw(store, state, layout) {
-    const lines = [...linkLines(state, layout), ...lossLines(store, layout),
-      ...layout.partitions.map(([from, to]) => ({ style: "partition", from, to }))];
+    const lines = [
+      ...linkLines(state, layout),
+      ...lossLines(store, layout),
+      ...layout.partitions.map(([from, to]) => ({ style: "partition", from, to })),
+    ];
     const key = JSON.stringify(lines);
     if (key !== this.key) {
       this.key = key;
@@ -43,7 +46,8 @@ export class RingLinks {
     }
     const flights = messagesInFlight(store, state.faults);
     const stride = Math.ceil(flights.length / FLIGHTS_SHOWN);
-    const marks = flights.filter((_, i) => i % stride === 0)
+    const marks = flights
+      .filter((_, i) => i % stride === 0)
       .flatMap((flight) => drawFlight(flight, layout));
     if (marks.length > 0 || this.flights.firstChild) this.flights.replaceChildren(...marks);
   }
@@ -58,22 +62,28 @@ export class RingLinks {
  */
 export function linkLines({ nodes, faults }, { places, partitions }) {
   const follows = (/** @type {string} */ name, /** @type {string} */ leader) =>
-    nodes[name]?.leader === leader && nodes[leader]?.role === "leader" &&
-    nodes[name].term === nodes[leader].term && !isHalted(nodes[name]) && !isHalted(nodes[leader]);
+    nodes[name]?.leader === leader &&
+    nodes[leader]?.role === "leader" &&
+    nodes[name].term === nodes[leader].term &&
+    !isHalted(nodes[name]) &&
+    !isHalted(nodes[leader]);
   const linkFaults = faults.filter(({ kind }) => kind !== "kill" && kind !== "pause");
   const all = [...places];
   const labeled = new Set();
-  return all.flatMap(([a, from], i) => all.slice(i + 1).flatMap(([b, to]) => {
-    const affecting = linkFaults.filter((each) => affectsLink(each, a, b));
-    const fault = affecting.find(({ cut }) => cut) ?? affecting[0];
-    if (!fault) return follows(a, b) || follows(b, a) ? [{ style: "orbit", from, to }] : [];
-    if (fault.cut) return partitions.length > 0 ? [] : [{ style: "cut", from, to }];
-    const label =
-      fault.delay_us ? `${formatDuration(fault.delay_us)} late` : sanitize(fault.kind, 12);
-    const text = labeled.has(fault) ? "" : label;
-    labeled.add(fault);
-    return [{ style: "slow", from, to, text }];
-  }));
+  return all.flatMap(([a, from], i) =>
+    all.slice(i + 1).flatMap(([b, to]) => {
+      const affecting = linkFaults.filter((each) => affectsLink(each, a, b));
+      const fault = affecting.find(({ cut }) => cut) ?? affecting[0];
+      if (!fault) return follows(a, b) || follows(b, a) ? [{ style: "orbit", from, to }] : [];
+      if (fault.cut) return partitions.length > 0 ? [] : [{ style: "cut", from, to }];
+      const label = fault.delay_us
+        ? `${formatDuration(fault.delay_us)} late`
+        : sanitize(fault.kind, 12);
+      const text = labeled.has(fault) ? "" : label;
+      labeled.add(fault);
+      return [{ style: "slow", from, to, text }];
+    }),
+  );
 }
 
 /**
@@ -118,7 +128,17 @@ function drawFlight({ from, to, kind, hb, progress, n }, { places, radius, zoom 
   const offset = (5 * zoom) / length;
   let style = hb ? "beat" : "entries";
   if (/Vote/.test(kind)) style = "vote";
-  return [svg("circle", { class: `flight ${style}${isReply(kind) ? " answer" : ""}`, "data-n": n,
-    cx: (x - (b.y - a.y) * offset).toFixed(1), cy: (y + (b.x - a.x) * offset).toFixed(1),
-    r: (hb ? 4 : 6) * zoom }, svg("title", {}, sanitize(`${kind} ${from} → ${to}`, 80)))];
+  return [
+    svg(
+      "circle",
+      {
+        class: `flight ${style}${isReply(kind) ? " answer" : ""}`,
+        "data-n": n,
+        cx: (x - (b.y - a.y) * offset).toFixed(1),
+        cy: (y + (b.x - a.x) * offset).toFixed(1),
+        r: (hb ? 4 : 6) * zoom,
+      },
+      svg("title", {}, sanitize(`${kind} ${from} → ${to}`, 80)),
+    ),
+  ];
 }

@@ -22,11 +22,22 @@ export class RingNode {
     this.icon = icon("crown");
     this.role = el("span", { class: "role" });
     this.note = el("span", { class: "remark" });
-    this.element = el("button", { "data-node": sanitize(name), "aria-expanded": "false" },
+    this.element = el(
+      "button",
+      { "data-node": sanitize(name), "aria-expanded": "false" },
       svg("svg", { class: "timer", viewBox: "-50 -50 100 100", "aria-hidden": "true" }, this.timer),
-      el("span", { class: "label" }, el("b", {}, sanitize(name, 14)), " ", this.role, " ",
-        this.note), " ",
-      el("span", { class: "body" }, this.term, this.icon));
+      el(
+        "span",
+        { class: "label" },
+        el("b", {}, sanitize(name, 14)),
+        " ",
+        this.role,
+        " ",
+        this.note,
+      ),
+      " ",
+      el("span", { class: "body" }, this.term, this.icon),
+    );
   }
 
   /**
@@ -34,8 +45,11 @@ export class RingNode {
    * @param {number} radius
    */
   moveTo({ x, y, label }, radius) {
-    Object.assign(this.element.style,
-      { left: `${x - radius}px`, top: `${y - radius}px`, width: `${2 * radius}px` });
+    Object.assign(this.element.style, {
+      left: `${x - radius}px`,
+      top: `${y - radius}px`,
+      width: `${2 * radius}px`,
+    });
     setAttribute(this.element, "data-label", label);
   }
 
@@ -50,13 +64,18 @@ export class RingNode {
     setAttribute(this.element, "data-role", halted ? null : sanitize(node.role));
     setAttribute(this.element, "data-state", node.state ? sanitize(node.state) : null);
     setAttribute(this.element, "data-term", node.term);
-    setAttribute(this.element, "class",
-      `ring-node t${termColor(node.term)}${isTroubled(node) ? " troubled" : ""}`);
+    setAttribute(
+      this.element,
+      "class",
+      `ring-node t${termColor(node.term)}${isTroubled(node) ? " troubled" : ""}`,
+    );
     setText(this.term, node.term > 0 ? `T${node.term}` : "–");
     setIcon(this.icon, { down: "cross", paused: "pause" }[node.state ?? ""] ?? "crown");
     setText(this.role, roleLabel(node));
-    setText(this.note,
-      halted ? "" : describeVotes(node, model, quorum) || sanitize(node.state, 24));
+    setText(
+      this.note,
+      halted ? "" : describeVotes(node, model, quorum) || sanitize(node.state, 24),
+    );
     this.#drawTimer(halted || node.role === "leader" ? undefined : model, at);
   }
 
@@ -67,8 +86,11 @@ export class RingNode {
    */
   #drawTimer(model, at) {
     const left = model?.timerUs ? Math.max(1 - (at - model.timerAt) / model.timerUs, 0) : 0;
-    setAttribute(this.timer, "stroke-dasharray",
-      `${(left * TIMER_LENGTH).toFixed(0)} ${TIMER_LENGTH.toFixed(0)}`);
+    setAttribute(
+      this.timer,
+      "stroke-dasharray",
+      `${(left * TIMER_LENGTH).toFixed(0)} ${TIMER_LENGTH.toFixed(0)}`,
+    );
   }
 }
 

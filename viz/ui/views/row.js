@@ -25,10 +25,15 @@ export class RowView {
     this.label = part("word");
     this.flag = part("flag");
     this.text = part("text");
-    this.body = cell("what",
-      this.icon, this.label, this.flag, this.text);
-    this.element = el("div", { class: "row", role: "row", id: `row-${number}`, hidden: true },
-      this.time, this.term, this.node, this.body);
+    this.body = cell("what", this.icon, this.label, this.flag, this.text);
+    this.element = el(
+      "div",
+      { class: "row", role: "row", id: `row-${number}`, hidden: true },
+      this.time,
+      this.term,
+      this.node,
+      this.body,
+    );
   }
 
   hide() {
@@ -67,8 +72,9 @@ export class RowView {
     const flag = row.flags & LATE ? "late" : "";
     setText(this.flag, flag);
     // Remove the node's name from the start of the text, because the row already shows it.
-    const description = (row.text.startsWith(row.node) &&
-      row.text.slice(row.node.length).split(/^:? /)[1]) || row.text;
+    const description =
+      (row.text.startsWith(row.node) && row.text.slice(row.node.length).split(/^:? /)[1]) ||
+      row.text;
     let text = description;
     if (fold) text = foldText(fold);
     else if (repeated) text = repeated.describe(description, this.others);
@@ -99,7 +105,8 @@ function classOf({ level, flags }) {
 /** @param {import("../core/types.js").Fold} fold */
 function foldText(fold) {
   const counts = Object.entries(fold.counts)
-    .sort((a, b) => b[1] - a[1]).slice(0, 5)
+    .sort((a, b) => b[1] - a[1])
+    .slice(0, 5)
     .map(([type, count]) => `${sanitize(type, 30)} ${formatCount(count)}`);
   const detail = counts.length > 0 ? ` (${counts.join(", ")})` : "";
   return `${formatCount(fold.to - fold.from)} events collapsed${detail}. Press Enter to load.`;

@@ -14,7 +14,13 @@ const SNAP_PX = 7;
 const INSET_PX = 9;
 const TRACK = { y: 25, height: 9 };
 /** The playback speeds: a label, and cluster seconds per real second. @type {[string, number][]} */
-const SPEEDS = [["1×", 1], ["1/10×", 0.1], ["1/100×", 0.01], ["1/1000×", 0.001], ["5×", 5]];
+const SPEEDS = [
+  ["1×", 1],
+  ["1/10×", 0.1],
+  ["1/100×", 0.01],
+  ["1/1000×", 0.001],
+  ["5×", 5],
+];
 /** @type {Record<string, string>} */
 const MARK_COLORS = { crown: "text", bolt: "warn", cross: "bad" };
 
@@ -27,22 +33,36 @@ const MARK_COLORS = { crown: "text", bolt: "warn", cross: "bad" };
  * @param {import("../core/timeline.js").Moment[]} moments
  */
 function knownSince({ from, to, leader }, moments) {
-  return moments.find((each) => each.at >= from && each.at <= to && each.leader === leader)?.at ??
-    from;
+  return (
+    moments.find((each) => each.at >= from && each.at <= to && each.leader === leader)?.at ?? from
+  );
 }
 
 export class ScrubberView extends HTMLElement {
   constructor() {
     super();
     this.picture = new CanvasBox("leaders and faults over time");
-    this.slider = el("div", { class: "slider", role: "slider", tabindex: 0,
-      "aria-label": "timeline cursor", "aria-valuemin": 0, "aria-valuemax": 0, "aria-valuenow": 0 },
-    this.picture.box);
+    this.slider = el(
+      "div",
+      {
+        class: "slider",
+        role: "slider",
+        tabindex: 0,
+        "aria-label": "timeline cursor",
+        "aria-valuemin": 0,
+        "aria-valuemax": 0,
+        "aria-valuenow": 0,
+      },
+      this.picture.box,
+    );
     this.text = el("span", { class: "scrub-text", id: "scrub-text" });
     this.playIcon = icon("pause");
     this.play = el("button", { id: "pause", "data-action": "play" }, this.playIcon);
-    this.speed = el("select", { "aria-label": "playback speed", id: "speed" },
-      ...SPEEDS.map(([name, factor]) => el("option", { value: factor }, name)));
+    this.speed = el(
+      "select",
+      { "aria-label": "playback speed", id: "speed" },
+      ...SPEEDS.map(([name, factor]) => el("option", { value: factor }, name)),
+    );
     this.follow = el("button", { id: "follow", "data-action": "live" });
     this.source = el("span", { id: "following" });
     /** @type {Mark[]} */
@@ -57,9 +77,17 @@ export class ScrubberView extends HTMLElement {
   connectedCallback() {
     const arrow = (/** @type {string} */ action, /** @type {string} */ key) =>
       el("button", { "data-action": action, "aria-label": `${action} event` }, icon(key));
-    this.append(el("div", { class: "steps" }, arrow("previous", "ArrowLeft"), this.play,
-      arrow("next", "ArrowRight")), this.slider,
-    el("div", { class: "scrub-end" }, this.text, this.speed, this.follow, this.source));
+    this.append(
+      el(
+        "div",
+        { class: "steps" },
+        arrow("previous", "ArrowLeft"),
+        this.play,
+        arrow("next", "ArrowRight"),
+      ),
+      this.slider,
+      el("div", { class: "scrub-end" }, this.text, this.speed, this.follow, this.source),
+    );
     const move = (/** @type {PointerEvent} */ event) =>
       this.#moveTo(event.offsetX / this.picture.zoom);
     this.slider.addEventListener("pointerdown", (event) => {
@@ -84,7 +112,8 @@ export class ScrubberView extends HTMLElement {
   /** @param {number} x */
   #moveTo(x) {
     const distance = (/** @type {Mark} */ mark) => Math.abs(this.#xOf(mark.at) - x);
-    const [near] = this.marks.filter((mark) => distance(mark) < SNAP_PX)
+    const [near] = this.marks
+      .filter((mark) => distance(mark) < SNAP_PX)
       .sort((a, b) => distance(a) - distance(b));
     const fraction = clamp((x - INSET_PX) / (this.picture.width - 2 * INSET_PX), 0, 1);
     this.onSelect(near?.at ?? this.from + fraction * (this.to - this.from));
@@ -114,17 +143,18 @@ export class ScrubberView extends HTMLElement {
     setAttribute(this.slider, "aria-valuenow", Math.max(cursor, journal.first));
     const time = timeOfDay(store.cursorAt);
     const eventText = store.selected >= 0 ? journal.row(cursor)?.text : "";
-    const text = store.view === "events"
-      ? `event ${formatCount(cursor + 1)} of ${formatCount(journal.end)} · ${time}`
-      : `${time} ${sanitize(eventText, 120)}`;
+    const text =
+      store.view === "events"
+        ? `event ${formatCount(cursor + 1)} of ${formatCount(journal.end)} · ${time}`
+        : `${time} ${sanitize(eventText, 120)}`;
     setText(this.text, isFrozen || store.view === "events" ? text : "");
     setAttribute(this.slider, "aria-valuetext", isFrozen ? text : "live");
     const isMoving = playing || (!isFrozen && timeline.live);
     setIcon(this.playIcon, isMoving ? "pause" : "play");
     setAttribute(this.play, "aria-label", isMoving ? "freeze" : "play");
     this.speed.hidden = store.selected < 0;
-    const unseen = store.view === "events" && store.newRows > 0
-      ? `${formatCount(store.newRows)} new · ` : "";
+    const unseen =
+      store.view === "events" && store.newRows > 0 ? `${formatCount(store.newRows)} new · ` : "";
     setText(this.follow, timeline.live ? `${unseen}Back to now` : "To the end");
     this.follow.hidden = !isFrozen;
     setText(this.source, !isFrozen && timeline.live && store.phase.name === "live" ? "live" : "");
@@ -139,17 +169,26 @@ export class ScrubberView extends HTMLElement {
     const key = [journal.first, journal.end, leaders.length, moments.length].join();
     if (key === this.marksKey) return;
     this.marksKey = key;
-    const faults = moments.filter((moment, i) => moment.faults.some(({ id }) =>
-      !moments[i - 1]?.faults.some((earlier) => earlier.id === id)));
+    const faults = moments.filter((moment, i) =>
+      moment.faults.some(({ id }) => !moments[i - 1]?.faults.some((earlier) => earlier.id === id)),
+    );
     const elections = leaders.filter(({ leader }) => leader !== null);
-    this.marks = [...faults.map(({ at }) => ({ at, icon: "bolt" })),
-      ...elections.map((period) => ({ at: knownSince(period, moments), icon: "crown" }))]
-      .filter(({ at }) => at >= this.from).slice(-MARKS_MAX);
+    this.marks = [
+      ...faults.map(({ at }) => ({ at, icon: "bolt" })),
+      ...elections.map((period) => ({ at: knownSince(period, moments), icon: "crown" })),
+    ]
+      .filter(({ at }) => at >= this.from)
+      .slice(-MARKS_MAX);
     const flags = leaders.length > 0 ? VIOLATION : VIOLATION | ELECTION;
-    for (let n = journal.nearest(journal.first - 1, 1, flags);
-      n >= 0 && this.marks.length < 2 * MARKS_MAX; n = journal.nearest(n, 1, flags)) {
-      this.marks.push({ at: journal.timeAt(n),
-        icon: journal.flags(n) & VIOLATION ? "cross" : "crown" });
+    for (
+      let n = journal.nearest(journal.first - 1, 1, flags);
+      n >= 0 && this.marks.length < 2 * MARKS_MAX;
+      n = journal.nearest(n, 1, flags)
+    ) {
+      this.marks.push({
+        at: journal.timeAt(n),
+        icon: journal.flags(n) & VIOLATION ? "cross" : "crown",
+      });
     }
   }
 

@@ -12,7 +12,14 @@ import { CLIENT_OPS, entryLabel } from "../core/tree.js";
 import { CanvasBox, sizeOf, syncTheme, themeColor } from "../core/paint.js";
 import { NODES_SHOWN } from "./cluster.js";
 import {
-  BOTTOM, Labels, laneHeights, LEFT, line, paintScene, paintTicks, TOP,
+  BOTTOM,
+  Labels,
+  laneHeights,
+  LEFT,
+  line,
+  paintScene,
+  paintTicks,
+  TOP,
 } from "./spacetime_paint.js";
 
 const SPAN_FIRST_US = 700_000;
@@ -54,22 +61,34 @@ export class SpaceTimeView extends HTMLElement {
       this.byTime = !this.byTime;
       this.#invalidate();
     });
-    this.zoomButtons = el("span", { class: "tail" },
+    this.zoomButtons = el(
+      "span",
+      { class: "tail" },
       smallButton("−", "zoom out", () => this.zoom(2)),
-      smallButton("+", "zoom in", () => this.zoom(0.5)));
+      smallButton("+", "zoom in", () => this.zoom(0.5)),
+    );
   }
 
   connectedCallback() {
-    this.append(panelHead("Messages", this.legend,
-      el("span", { class: "tail" }, this.zoomButtons, this.modeButton)),
-    el("div", { class: "picture-box" }, this.picture.box));
+    this.append(
+      panelHead(
+        "Messages",
+        this.legend,
+        el("span", { class: "tail" }, this.zoomButtons, this.modeButton),
+      ),
+      el("div", { class: "picture-box" }, this.picture.box),
+    );
     const { canvas } = this.picture;
-    canvas.addEventListener("wheel", (wheel) => {
-      if (this.zoomButtons.hidden) return;
-      wheel.preventDefault();
-      if (Math.abs(wheel.deltaX) > Math.abs(wheel.deltaY)) this.pan(wheel.deltaX / 600);
-      else this.zoom(wheel.deltaY > 0 ? 1.25 : 0.8);
-    }, { passive: false });
+    canvas.addEventListener(
+      "wheel",
+      (wheel) => {
+        if (this.zoomButtons.hidden) return;
+        wheel.preventDefault();
+        if (Math.abs(wheel.deltaX) > Math.abs(wheel.deltaY)) this.pan(wheel.deltaX / 600);
+        else this.zoom(wheel.deltaY > 0 ? 1.25 : 0.8);
+      },
+      { passive: false },
+    );
     this.#listenToDrags(canvas);
     new ResizeObserver(() => this.#invalidate()).observe(this.picture.box);
   }
@@ -174,7 +193,8 @@ export class SpaceTimeView extends HTMLElement {
     if (!this.byTime && (exchange?.kind ?? "heartbeat") === "heartbeat") this.#loadExchange(store);
     const events = exchange?.events().filter(({ n }) => n < (store.paused?.n ?? Infinity)) ?? [];
     const lanes = this.#lanesAt(store, events.at(-1)?.at ?? store.cursorAt);
-    const content = exchange ? [titleOf(exchange, store), exchange.origin.n, events.length]
+    const content = exchange
+      ? [titleOf(exchange, store), exchange.origin.n, events.length]
       : [start, this.span, store.cursorEnd, store.journal.end];
     const key = JSON.stringify([content, lanes, store.selected, store.generation, syncTheme()]);
     if (key === this.key) return;
@@ -197,7 +217,8 @@ export class SpaceTimeView extends HTMLElement {
     const { states = {}, faults = [] } = store.verdicts.momentAt(at) ?? {};
     const sides = sidesOf(nodeNames(store.shownState).slice(0, NODES_SHOWN), faults);
     const names = sides.flat();
-    const halted = names.map((name) => states[name] ?? "")
+    const halted = names
+      .map((name) => states[name] ?? "")
       .map((state) => (isHalted({ role: "", state }) ? state : ""));
     const yOf = laneHeights(names.length, this.picture);
     return { names, halted, boundaries: boundariesOf(sides), yOf };
@@ -212,7 +233,8 @@ export class SpaceTimeView extends HTMLElement {
     if (store.paused || version === this.searchedVersion) return;
     if (!store.history.mayLoadEarlier(Date.now())) return;
     this.searchedVersion = version;
-    const latest = [...entries.values()].filter(({ op }) => [...CLIENT_OPS, "noop"].includes(op))
+    const latest = [...entries.values()]
+      .filter(({ op }) => [...CLIENT_OPS, "noop"].includes(op))
       .reduce((highest, { n }) => Math.max(highest, n), -1);
     if (latest >= 0) void store.history.loadAround(latest);
   }
@@ -263,13 +285,17 @@ export class SpaceTimeView extends HTMLElement {
     const scene = buildScene(store, start, start + this.span, lanes.names);
     const axis = (/** @type {number} */ us) =>
       LEFT + ((us - start) / this.span) * (width - 4 - LEFT);
-    const hidden = scene.hiddenHeartbeats > 0
-      ? ` · ${formatCount(scene.hiddenHeartbeats)} heartbeats hidden` : "";
+    const hidden =
+      scene.hiddenHeartbeats > 0
+        ? ` · ${formatCount(scene.hiddenHeartbeats)} heartbeats hidden`
+        : "";
     const isUntraced =
       scene.arrows.length + scene.hiddenHeartbeats === 0 && store.replay.tree.version === 0;
     const hint = isUntraced ? TRACE_HINT : hidden;
-    setText(this.legend,
-      `${formatDuration(this.span)} in view · ${formatCount(scene.arrows.length)} messages${hint}`);
+    setText(
+      this.legend,
+      `${formatDuration(this.span)} in view · ${formatCount(scene.arrows.length)} messages${hint}`,
+    );
     const zero = store.history.firstEventAt ?? store.journal.timeAt(store.journal.first);
     paintTicks(context, start, this.span, axis, height, zero);
     this.#paint(context, store, scene, lanes, axis);
@@ -286,8 +312,10 @@ export class SpaceTimeView extends HTMLElement {
   #paint(context, store, scene, lanes, axis) {
     const { marks, texts } = paintScene(context, scene, lanes, axis, this.picture, store);
     this.marks = marks;
-    this.picture.describe(`space–time diagram of ${lanes.names.length} nodes: ` +
-      [this.legend.textContent, ...texts].join("; "));
+    this.picture.describe(
+      `space–time diagram of ${lanes.names.length} nodes: ` +
+        [this.legend.textContent, ...texts].join("; "),
+    );
   }
 
   /**
@@ -308,11 +336,16 @@ export class SpaceTimeView extends HTMLElement {
  */
 function titleOf({ kind, origin, term, entry, marks }, { replay }) {
   switch (kind) {
-    case "write": return `Write of ${entryLabel(replay.tree.entries.get(entry.h), 30)}`;
-    case "election": return `Election for term ${term}`;
-    case "pre-vote": return `Pre-vote: ${sanitize(origin.node, 24)} asks whether it could win`;
-    case "heartbeat": return "Heartbeats, while no client writes";
-    case "loss": return "Lost in the partition";
+    case "write":
+      return `Write of ${entryLabel(replay.tree.entries.get(entry.h), 30)}`;
+    case "election":
+      return `Election for term ${term}`;
+    case "pre-vote":
+      return `Pre-vote: ${sanitize(origin.node, 24)} asks whether it could win`;
+    case "heartbeat":
+      return "Heartbeats, while no client writes";
+    case "loss":
+      return "Lost in the partition";
     case "catch-up":
       return `Catch-up of ${sanitize([...new Set(marks.map(({ node }) => node))].join(", "), 40)}`;
   }

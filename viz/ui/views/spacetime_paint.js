@@ -61,8 +61,10 @@ export function paintScene(context, scene, lanes, axis, { width, height }, { cur
   lanes.halted.forEach((state, i) => {
     if (state) labels.paint(state, themeColor("bad"), [[LEFT, lanes.yOf(i)]]);
   });
-  const marks = [...paintArrows(context, cursorEnd, scene.arrows, axis, lanes, new Set(chain)),
-    ...paintDots(labels, cursorEnd, scene.dots, axis, lanes)];
+  const marks = [
+    ...paintArrows(context, cursorEnd, scene.arrows, axis, lanes, new Set(chain)),
+    ...paintDots(labels, cursorEnd, scene.dots, axis, lanes),
+  ];
   const arrows = scene.arrows.filter(({ label }) => label !== "");
   if (arrows.length <= LABELED_MAX) {
     for (const arrow of arrows) labels.paintOnArrow(arrow, axis, lanes);
@@ -82,8 +84,12 @@ export function paintScene(context, scene, lanes, axis, { width, height }, { cur
  */
 function paintDots(labels, cursorEnd, dots, axis, { yOf }) {
   const { context } = labels;
-  const placed = dots.map((dot) => ({ ...dot, x: axis(dot.at, dot.n), y: yOf(dot.lane),
-    color: themeColor(dot.bad ? "bad" : "text") }));
+  const placed = dots.map((dot) => ({
+    ...dot,
+    x: axis(dot.at, dot.n),
+    y: yOf(dot.lane),
+    color: themeColor(dot.bad ? "bad" : "text"),
+  }));
   for (const { x, y, n, label, color } of placed) {
     context.globalAlpha = n >= cursorEnd ? 0.4 : 1;
     context.fillStyle = color;
@@ -97,7 +103,10 @@ function paintDots(labels, cursorEnd, dots, axis, { yOf }) {
   const named = placed.filter((dot) => dot.label !== "");
   named.sort((a, b) => Number(b.elected) - Number(a.elected));
   for (const { x, y, label, color } of named) {
-    labels.paint(label, color, [[x, y - 14], [x, y + 15]]);
+    labels.paint(label, color, [
+      [x, y - 14],
+      [x, y + 15],
+    ]);
   }
   return placed;
 }
@@ -198,8 +207,11 @@ export function paintArrows(context, cursorEnd, arrows, axis, lanes, chain) {
   const marks = [];
   for (const arrow of arrows) {
     const { x1, y1, x2, y2 } = endsOf(arrow, axis, lanes);
-    marks.push({ x: x1, y: y1, n: arrow.sent }, { x: x2, y: y2, n: arrow.end },
-      { x: (x1 + x2) / 2, y: (y1 + y2) / 2, n: arrow.sent });
+    marks.push(
+      { x: x1, y: y1, n: arrow.sent },
+      { x: x2, y: y2, n: arrow.end },
+      { x: (x1 + x2) / 2, y: (y1 + y2) / 2, n: arrow.sent },
+    );
     const inChain = chain.has(arrow.sent) && chain.has(arrow.end);
     let alpha = 1;
     if (arrow.sent >= cursorEnd) alpha = 0.3;
@@ -209,21 +221,22 @@ export function paintArrows(context, cursorEnd, arrows, axis, lanes, chain) {
       const style = color + alpha;
       paths[style] ??= [new Path2D(), color, alpha];
       addClippedLine(paths[style][0], x1, y1, x2, y2);
-    } else above.push(() => {
-      context.strokeStyle = color;
-      context.fillStyle = color;
-      context.globalAlpha = alpha;
-      if (inChain) context.lineWidth = 3;
-      else if (arrow.routine) context.lineWidth = 1;
-      else context.lineWidth = 1.5;
-      // Replies use long dashes, because many short ones take as long to paint as everything else.
-      if (arrow.reply) context.setLineDash([12, 6]);
-      if (arrow.lost || arrow.end < 0) context.setLineDash([2, 3]);
-      line(context, x1, y1, x2, y2);
-      context.setLineDash([]);
-      if (arrow.lost) cross(context, x2, y2);
-      else arrowHead(context, x1, y1, x2, y2);
-    });
+    } else
+      above.push(() => {
+        context.strokeStyle = color;
+        context.fillStyle = color;
+        context.globalAlpha = alpha;
+        if (inChain) context.lineWidth = 3;
+        else if (arrow.routine) context.lineWidth = 1;
+        else context.lineWidth = 1.5;
+        // Replies use long dashes, because many short ones take as long to paint as everything else.
+        if (arrow.reply) context.setLineDash([12, 6]);
+        if (arrow.lost || arrow.end < 0) context.setLineDash([2, 3]);
+        line(context, x1, y1, x2, y2);
+        context.setLineDash([]);
+        if (arrow.lost) cross(context, x2, y2);
+        else arrowHead(context, x1, y1, x2, y2);
+      });
   }
   context.lineWidth = 1;
   for (const [path, color, alpha] of Object.values(paths)) {
@@ -252,7 +265,8 @@ function colorOf({ lost, routine, kind }) {
 function endsOf({ sent, sentAt, end, endAt, from, to, lost }, axis, { boundaries, yOf }) {
   const [x1, y1] = [axis(sentAt, sent), yOf(from)];
   const distance = Math.max(Math.abs(to - from), 1);
-  const crossed = boundaries.filter((lane) => (from < lane) !== (to < lane))
+  const crossed = boundaries
+    .filter((lane) => from < lane !== to < lane)
     .map((lane) => Math.abs(lane - 0.5 - from));
   let part = 1;
   if (lost || end < 0) part = 1 - 0.45 / distance;
@@ -284,8 +298,12 @@ export class Labels {
     const width = context.measureText(text).width + 6;
     const box = places
       .map(([x, y]) => ({ x: clamp(x - width / 2, LEFT - 4, this.right - width), y, width, text }))
-      .find(({ x, y }) => painted.every((other) =>
-        Math.abs(other.y - y) >= LABEL_PX || x >= other.x + other.width || other.x >= x + width));
+      .find(({ x, y }) =>
+        painted.every(
+          (other) =>
+            Math.abs(other.y - y) >= LABEL_PX || x >= other.x + other.width || other.x >= x + width,
+        ),
+      );
     if (!box) return;
     painted.push(box);
     context.globalAlpha = 0.9;
@@ -306,8 +324,13 @@ export class Labels {
     const { x1, y1, x2, y2 } = endsOf(arrow, axis, lanes);
     // Where space is short, one label serves all arrows of a broadcast.
     const isTight = arrow.lost || lanes.yOf(1) - lanes.yOf(0) < 2 * LABEL_PX;
-    if (isTight && this.painted.some(({ text, x, width }) =>
-      text === arrow.label && Math.abs(x + width / 2 - x2) < BROADCAST_PX)) return;
+    if (
+      isTight &&
+      this.painted.some(
+        ({ text, x, width }) => text === arrow.label && Math.abs(x + width / 2 - x2) < BROADCAST_PX,
+      )
+    )
+      return;
     const height = Math.max(Math.abs(y2 - y1), 1);
     const middle = (lanes.yOf(1) - lanes.yOf(0)) / 2;
     const onArrow = (/** @type {number} */ distance) => {
@@ -315,7 +338,8 @@ export class Labels {
       return /** @type {[number, number]} */ ([x1 + (x2 - x1) * part, y1 + (y2 - y1) * part]);
     };
     const places = [middle, middle - LABEL_PX, middle + LABEL_PX, middle * 3]
-      .filter((distance) => distance < height).map(onArrow);
+      .filter((distance) => distance < height)
+      .map(onArrow);
     // The arrows of delayed messages converge on their recipient instead.
     if (x2 - x1 > this.right / 3) places.unshift(onArrow(height * 0.4));
     if (arrow.lost || arrow.end < 0) places.unshift([x2, y2 + Math.sign(y2 - y1) * 12]);
@@ -375,8 +399,10 @@ export function line(context, x1, y1, x2, y2) {
 function addClippedLine(path, x1, y1, x2, y2) {
   const end = (/** @type {number} */ x, /** @type {number} */ y) => {
     const near = clamp(x, -CLIP_PX, CLIP_PX);
-    return /** @type {const} */ (
-      [near, near === x ? y : y1 + ((y2 - y1) * (near - x1)) / (x2 - x1)]);
+    return /** @type {const} */ ([
+      near,
+      near === x ? y : y1 + ((y2 - y1) * (near - x1)) / (x2 - x1),
+    ]);
   };
   path.moveTo(...end(x1, y1));
   path.lineTo(...end(x2, y2));

@@ -14,8 +14,13 @@ const NOTICE_MAX = 300;
 /** The election timeout of `-preset slow-motion`. */
 const SLOW_MOTION_MS = 5000;
 /** @type {Record<Phase["name"], string>} */
-const PHASE_LABELS = { live: "live", connecting: "connecting", lost: "not connected",
-  refused: "not connected", file: "a file" };
+const PHASE_LABELS = {
+  live: "live",
+  connecting: "connecting",
+  lost: "not connected",
+  refused: "not connected",
+  file: "a file",
+};
 
 /**
  * Formats local time as "21:25:45.50".
@@ -85,7 +90,10 @@ export class StatusBar {
     setText(byId("theme"), `Theme: ${themeName()}`);
     const timeoutMs = timeline.now?.election_timeout_ms ?? 0;
     byId("pace").hidden = timeoutMs < SLOW_MOTION_MS;
-    setAttribute(byId("pace"), "title",
-      `The election timeout is ${formatDuration(timeoutMs * 1000)}.`);
+    setAttribute(
+      byId("pace"),
+      "title",
+      `The election timeout is ${formatDuration(timeoutMs * 1000)}.`,
+    );
   }
 }

@@ -27,8 +27,14 @@ export function createUrlSync(store, events, spacetime, grid) {
     const event = store.journal.event(n);
     const at = event ? idOf(event) : "";
     const viewState = [store.open, events.offset, ...spacetime.viewState, grid.pinnedFirst];
-    return writeHash({ filter: store.filterText, mode: store.mode, view: store.view, at, ordinal: n,
-      viewState: viewState.map(Number) });
+    return writeHash({
+      filter: store.filterText,
+      mode: store.mode,
+      view: store.view,
+      at,
+      ordinal: n,
+      viewState: viewState.map(Number),
+    });
   };
   return {
     buildHash,
@@ -42,7 +48,7 @@ export function createUrlSync(store, events, spacetime, grid) {
       cancelUrlUpdate();
       const shown = location.hash;
       timer = setTimeout(() => {
-        if (location.hash !== shown) return;  // A navigation has not been handled yet.
+        if (location.hash !== shown) return; // A navigation has not been handled yet.
         const hash = buildHash(false);
         if (hash !== location.hash && isAdvanced(location.hash)) {
           history.replaceState(null, "", hash);

@@ -8,7 +8,7 @@ import http2 from "node:http2";
 
 const { port, folder, token, calls } = JSON.parse(fs.readFileSync(0));
 const file = (name) =>
-  (fs.existsSync(`${folder}/${name}`) ? fs.readFileSync(`${folder}/${name}`) : undefined);
+  fs.existsSync(`${folder}/${name}`) ? fs.readFileSync(`${folder}/${name}`) : undefined;
 const tls = { ca: file("ca.crt"), cert: file("tls.crt"), key: file("tls.key") };
 
 /**
@@ -18,15 +18,23 @@ const tls = { ca: file("ca.crt"), cert: file("tls.crt"), key: file("tls.key") };
  */
 function call(session, method, message) {
   return new Promise((resolve) => {
-    const onHeaders = (headers) => "grpc-status" in headers &&
+    const onHeaders = (headers) =>
+      "grpc-status" in headers &&
       resolve([Number(headers["grpc-status"]), decodeURIComponent(headers["grpc-message"] ?? "")]);
     const length = Buffer.alloc(5);
     length.writeUInt32BE(message.length, 1);
-    session.request({ ":method": "POST", ":path": method, "content-type": "application/grpc",
-      ...(token && { token }) })
-      .on("response", onHeaders).on("trailers", onHeaders)
+    session
+      .request({
+        ":method": "POST",
+        ":path": method,
+        "content-type": "application/grpc",
+        ...(token && { token }),
+      })
+      .on("response", onHeaders)
+      .on("trailers", onHeaders)
       .on("data", (data) => data.includes("rpc error: ") || resolve([0, ""]))
-      .on("error", () => resolve(null)).on("close", () => resolve(null))
+      .on("error", () => resolve(null))
+      .on("close", () => resolve(null))
       .end(Buffer.concat([length, message]));
   });
 }

@@ -27,17 +27,21 @@ async function takeFrame(page, shownMs) {
 async function playRound(page, name) {
   await page.getByRole("button", { name, exact: true }).dispatchEvent("click");
   if (name !== "Next round") await page.waitForSelector('#next:text("Next round")');
-  const frames = await page.locator(".flights .message").count() > 0 ? TRAVEL.frames : 0;
+  const frames = (await page.locator(".flights .message").count()) > 0 ? TRAVEL.frames : 0;
   for (let frame = 1; frame < frames; frame += 1) {
-    await page.evaluate((ms) => document.getAnimations().forEach((animation) => {
-      animation.pause();
-      animation.currentTime = ms;
-    }), (TRAVEL.ms * frame) / frames);
+    await page.evaluate(
+      (ms) =>
+        document.getAnimations().forEach((animation) => {
+          animation.pause();
+          animation.currentTime = ms;
+        }),
+      (TRAVEL.ms * frame) / frames,
+    );
     await takeFrame(page, 70);
   }
   await page.clock.runFor(TRAVEL.ms);
   await page.evaluate(() => document.getAnimations().forEach((animation) => animation.finish()));
-  await takeFrame(page, await page.textContent("#next") === "Next round" ? 1500 : 4000);
+  await takeFrame(page, (await page.textContent("#next")) === "Next round" ? 1500 : 4000);
 }
 
 try {
@@ -49,7 +53,7 @@ try {
   await takeFrame(page, 4000);
   for (const name of ["Nobody", "Next"]) {
     await playRound(page, name);
-    while (await page.textContent("#next") === "Next round") await playRound(page, "Next round");
+    while ((await page.textContent("#next")) === "Next round") await playRound(page, "Next round");
   }
 } finally {
   await browser.close();

@@ -3,8 +3,9 @@
 import { readFile } from "node:fs/promises";
 import { createRequire } from "node:module";
 
-const AXE = createRequire(new URL("../package.json", import.meta.url))
-  .resolve("axe-core/axe.min.js");
+const AXE = createRequire(new URL("../package.json", import.meta.url)).resolve(
+  "axe-core/axe.min.js",
+);
 const TAGS = ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa", "best-practice"];
 
 /** Runs axe on `page` and returns one description per element that violates a rule. */
@@ -18,7 +19,10 @@ export async function axeViolations(page) {
   return page.evaluate(async (tags) => {
     // axe preloads an imported style sheet into an inline style, which the CSP blocks.
     const result = await globalThis.axe.run(document, { runOnly: tags, preload: false });
-    return result.violations.flatMap((violation) => violation.nodes.map((node) =>
-      `${violation.id}: ${node.target.join(" ")} ${node.failureSummary}`.slice(0, 400)));
+    return result.violations.flatMap((violation) =>
+      violation.nodes.map((node) =>
+        `${violation.id}: ${node.target.join(" ")} ${node.failureSummary}`.slice(0, 400),
+      ),
+    );
   }, TAGS);
 }

@@ -13,8 +13,14 @@ const TOOLS = join(HERE, "../package.json");
 export const { chromium } = createRequire(TOOLS)("playwright-core");
 
 const FLAGS = [
-  "--headless", "--no-sandbox", "--disable-gpu", "--disable-quic", "--no-first-run",
-  "--disable-background-networking", "--disable-component-update", "--disable-sync",
+  "--headless",
+  "--no-sandbox",
+  "--disable-gpu",
+  "--disable-quic",
+  "--no-first-run",
+  "--disable-background-networking",
+  "--disable-component-update",
+  "--disable-sync",
   "--disable-dev-shm-usage",
 ];
 export const VIEWPORT = { width: 1600, height: 900 };
@@ -44,7 +50,10 @@ export function launchOptions() {
 export async function openBrowser(options = {}) {
   const profile = await mkdtemp(join(tmpdir(), "graftd-ui-"));
   const context = await chromium.launchPersistentContext(profile, {
-    ...launchOptions(), viewport: VIEWPORT, timezoneId: "UTC", locale: "en-GB",
+    ...launchOptions(),
+    viewport: VIEWPORT,
+    timezoneId: "UTC",
+    locale: "en-GB",
     ...options,
   });
   return {
@@ -65,7 +74,9 @@ export function recordCspViolations() {
 
 /** Runs in the browser. Returns the recorded CSP violations and all cross-origin requests. */
 export function securityViolations() {
-  const crossOrigin = performance.getEntriesByType("resource").map((entry) => entry.name)
+  const crossOrigin = performance
+    .getEntriesByType("resource")
+    .map((entry) => entry.name)
     .filter((name) => !name.startsWith(location.origin));
   return [...(globalThis.__cspViolations ?? []), ...crossOrigin];
 }

@@ -4,7 +4,11 @@
 // network events.
 
 import {
-  chromium, launchOptions, recordCspViolations, securityViolations, VIEWPORT,
+  chromium,
+  launchOptions,
+  recordCspViolations,
+  securityViolations,
+  VIEWPORT,
 } from "./browser.mjs";
 
 // Runs in the browser. Starts recording uncaught errors and unhandled promise rejections.
@@ -54,8 +58,11 @@ class CdpPage {
   /** Calls the function `code` with `argument` in the tab and returns its result. */
   async evaluate(code, argument) {
     const expression = `(${code})(${JSON.stringify(argument)})`;
-    const { result, exceptionDetails: thrown } =
-      await this.send("Runtime.evaluate", { expression, awaitPromise: true, returnByValue: true });
+    const { result, exceptionDetails: thrown } = await this.send("Runtime.evaluate", {
+      expression,
+      awaitPromise: true,
+      returnByValue: true,
+    });
     if (thrown) throw new Error(thrown.exception?.description ?? thrown.text);
     return result.value;
   }
@@ -87,8 +94,11 @@ export async function openCdpBrowser() {
       const { targetId } = await session.send("Target.createTarget", { url: "about:blank" });
       const { sessionId } = await session.send("Target.attachToTarget", { targetId });
       const page = new CdpPage(session, sessionId);
-      await page.send("Emulation.setDeviceMetricsOverride",
-        { ...VIEWPORT, deviceScaleFactor: 1, mobile: false });
+      await page.send("Emulation.setDeviceMetricsOverride", {
+        ...VIEWPORT,
+        deviceScaleFactor: 1,
+        mobile: false,
+      });
       await page.send("Page.enable");
       for (const record of [recordCspViolations, recordErrors]) {
         await page.send("Page.addScriptToEvaluateOnNewDocument", { source: `(${record})()` });

@@ -15,19 +15,29 @@ export async function startDemo(args = []) {
   };
   let output = "";
   for (const stream of [child.stdout, child.stderr]) stream.on("data", (text) => (output += text));
-  const printed = (pattern) => until("start", () => {
-    if (child.exitCode !== null) throw new Error(`the demo exited: ${output}`);
-    return pattern.exec(output)?.[1];
-  }, 60_000);
+  const printed = (pattern) =>
+    until(
+      "start",
+      () => {
+        if (child.exitCode !== null) throw new Error(`the demo exited: ${output}`);
+        return pattern.exec(output)?.[1];
+      },
+      60_000,
+    );
   try {
     const url = new URL("/", await printed(/Web UI: +(\S+)\s/)).href;
     const endpoints = (await printed(/GRAFTD_ENDPOINTS=(\S+)\s/)).split(",");
     // Runs `graftd client ...words` against the named nodes, by default all, and returns {ok, text}.
-    const client = (words, names) => new Promise((done) => {
-      const chosen = names?.map((name) => endpoints[Number(name.slice("node".length))]) ?? endpoints;
-      execFile(PROGRAM, ["client", ...words, "-endpoints", chosen.join()],
-        (error, stdout, stderr) => done({ ok: !error, text: (error ? stderr : stdout).trim() }));
-    });
+    const client = (words, names) =>
+      new Promise((done) => {
+        const chosen =
+          names?.map((name) => endpoints[Number(name.slice("node".length))]) ?? endpoints;
+        execFile(
+          PROGRAM,
+          ["client", ...words, "-endpoints", chosen.join()],
+          (error, stdout, stderr) => done({ ok: !error, text: (error ? stderr : stdout).trim() }),
+        );
+      });
     return { url, endpoints, client, stop };
   } catch (error) {
     await stop();
@@ -38,18 +48,34 @@ export async function startDemo(args = []) {
 // Presses a button in the menu of `node`, or else in `panel`. Leaves no menu open.
 async function pressIn(page, panel, node, name) {
   if (node) await page.click(`[data-node="${node}"]`);
-  await page.locator(node ? ".node-menu" : panel).getByRole("button", { name, exact: true }).click();
+  await page
+    .locator(node ? ".node-menu" : panel)
+    .getByRole("button", { name, exact: true })
+    .click();
   if (node) await page.keyboard.press("Escape");
   // The next frame, which may be delayed by up to 200 ms, replaces the previous outcome.
   await page.waitForTimeout(200);
-  await page.evaluate(() => new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done))));
+  await page.evaluate(
+    () => new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done))),
+  );
 }
 
 /** Injects or ends a fault, in the menu of `node` if given. Throws if the command fails. */
 export async function press(page, name, node) {
   await pressIn(page, "vizor-faults", node, name);
-  const { level, text } = await until(`finish ${name}`, () => page.$eval("#outcome", (outcome) =>
-    !outcome.matches(".level-wait") && { level: outcome.className, text: outcome.textContent }), 30_000);
+  const { level, text } = await until(
+    `finish ${name}`,
+    () =>
+      page.$eval(
+        "#outcome",
+        (outcome) =>
+          !outcome.matches(".level-wait") && {
+            level: outcome.className,
+            text: outcome.textContent,
+          },
+      ),
+    30_000,
+  );
   if (level !== "level-ok") throw new Error(`${name}: ${text}`);
 }
 
@@ -74,10 +100,14 @@ export function diagramOf(page) {
 /** Waits until diagramOf() matches all patterns. */
 export async function waitForDiagram(page, ...patterns) {
   let shown = "";
-  await until(`draw ${patterns}`, async () => {
-    shown = await diagramOf(page);
-    return patterns.every((pattern) => pattern.test(shown));
-  }, 40_000).catch((error) => Promise.reject(new Error(`${error.message}; it shows ${shown}`)));
+  await until(
+    `draw ${patterns}`,
+    async () => {
+      shown = await diagramOf(page);
+      return patterns.every((pattern) => pattern.test(shown));
+    },
+    40_000,
+  ).catch((error) => Promise.reject(new Error(`${error.message}; it shows ${shown}`)));
 }
 
 export function waitUntilHealthy(page) {

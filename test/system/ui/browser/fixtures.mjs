@@ -73,12 +73,30 @@ export async function newestRow(page) {
 
 const CHECKS = [
   { name: "election_safety", title: "Election safety", verdict: "holds", count: 3, evidence: [] },
-  { name: "log_matching", title: "Log matching", verdict: "violated", count: 78, upto: 18,
-    evidence: ["node0/1/1051"] },
-  { name: "commit_quorum", title: "Commit quorum", verdict: "unknown", count: 12,
-    missing: "112 events of node3", evidence: [] },
-  { name: "snapshots", title: "Snapshots", verdict: "not checked", count: 0,
-    missing: "no snapshot was seen", evidence: [] },
+  {
+    name: "log_matching",
+    title: "Log matching",
+    verdict: "violated",
+    count: 78,
+    upto: 18,
+    evidence: ["node0/1/1051"],
+  },
+  {
+    name: "commit_quorum",
+    title: "Commit quorum",
+    verdict: "unknown",
+    count: 12,
+    missing: "112 events of node3",
+    evidence: [],
+  },
+  {
+    name: "snapshots",
+    title: "Snapshots",
+    verdict: "not checked",
+    count: 0,
+    missing: "no snapshot was seen",
+    evidence: [],
+  },
 ];
 
 /**

@@ -11,8 +11,14 @@ import { openCdpBrowser } from "./cdp_browser.mjs";
 import { until } from "./helpers.mjs";
 import { measureFrames, sendAll, sendAtRate, throttleCpu } from "./measure.mjs";
 import {
-  idleLines, INTERVAL_US, nextIncarnation, runSimulator, SKIP_PERFORMANCE,
-  temporaryDirectory, UI_DIR, Vizor,
+  idleLines,
+  INTERVAL_US,
+  nextIncarnation,
+  runSimulator,
+  SKIP_PERFORMANCE,
+  temporaryDirectory,
+  UI_DIR,
+  Vizor,
 } from "./vizor.mjs";
 
 const RATE = 1e6 / INTERVAL_US;
@@ -36,8 +42,10 @@ function withTimestamp(line, us) {
   return line.replace(/"hlc":\[\d+,\d+\],"wall":\d+/, `"hlc":[${us},0],"wall":${us}`);
 }
 
-test("U5: frame times at 5,000 live events per second in a full tab",
-  { skip: SKIP_PERFORMANCE }, async () => {
+test(
+  "U5: frame times at 5,000 live events per second in a full tab",
+  { skip: SKIP_PERFORMANCE },
+  async () => {
     const live = RATE * (WARMUP_SECONDS + 2 * SECONDS);
     const run = await simulatedLines();
     assert.ok(run.length > live);
@@ -59,12 +67,17 @@ test("U5: frame times at 5,000 live events per second in a full tab",
       await until("go live", async () => /Live/.test(await page.textContent("#connection")));
       await page.bringToFront();
       await sendLive(RATE * WARMUP_SECONDS);
-      for (const [slowdown, goal] of [[1, "p95 16.8, p99 33.4 ms"], [4, "30 fps"]]) {
+      for (const [slowdown, goal] of [
+        [1, "p95 16.8, p99 33.4 ms"],
+        [4, "30 fps"],
+      ]) {
         await throttleCpu(page, slowdown);
         const frames = await measureFrames(page, () => sendLive(RATE * SECONDS));
         const us = (frames.cpuMs * frames.count * 1000) / (RATE * SECONDS);
-        console.log(`# U5: ${RATE} live events/s, CPU throttled ${slowdown}x: ` +
-          `${frames.text}; the goal is ${goal}; ${us.toFixed(1)} us of CPU time per event`);
+        console.log(
+          `# U5: ${RATE} live events/s, CPU throttled ${slowdown}x: ` +
+            `${frames.text}; the goal is ${goal}; ${us.toFixed(1)} us of CPU time per event`,
+        );
         assert.ok(us < CPU_US_MAX, `${us} us of CPU time per event`);
         assert.ok(frames.p50 < 250);
       }
@@ -73,11 +86,17 @@ test("U5: frame times at 5,000 live events per second in a full tab",
         const status = await vizor.getJson("/api/status");
         return status.reorder_buffer === 0 && status.journal.next >= idle + lines.length && status;
       });
-      await until("show the newest event", async () => journal.next - 1 === await page.evaluate(() =>
-        Number(document.querySelector(".slider").ariaValueNow)), SHOWN_WITHIN_MS);
+      await until(
+        "show the newest event",
+        async () =>
+          journal.next - 1 ===
+          (await page.evaluate(() => Number(document.querySelector(".slider").ariaValueNow))),
+        SHOWN_WITHIN_MS,
+      );
       assert.deepEqual(await page.problems(), []);
     } finally {
       await browser.close();
       await vizor.stop();
     }
-  });
+  },
+);

@@ -15,10 +15,18 @@ const OPTIONS = { skip: SKIP_IF_NOT_BUILT };
 
 // Posts `lines` as Logstash does for the container `node`.
 async function post(vizor, node, lines) {
-  const documents = lines.map((message, offset) =>
-    ({ "@version": "1", docker_container: node, stream: "stderr", offset, message }));
-  const response = await fetch(new URL("log", vizor.url), { method: "POST",
-    headers: { "Content-Type": "application/json" }, body: JSON.stringify(documents) });
+  const documents = lines.map((message, offset) => ({
+    "@version": "1",
+    docker_container: node,
+    stream: "stderr",
+    offset,
+    message,
+  }));
+  const response = await fetch(new URL("log", vizor.url), {
+    method: "POST",
+    headers: { "Content-Type": "application/json" },
+    body: JSON.stringify(documents),
+  });
   assert.ok(response.ok, await response.text());
 }
 
@@ -41,40 +49,47 @@ async function waitForRow(page, pattern) {
   return `.row[data-n="${n}"]:not([hidden])`;
 }
 
-test("the first screen lists hclog lines with their level, message and fields", OPTIONS, async (t) => {
-  const vizor = await Vizor.start(["serve", "-assets", UI_DIR]);
-  t.after(() => vizor.stop());
-  let count = 0;
-  for (const node of NODES) {
-    const text = await readFile(new URL(`../../../fixtures/hclog/${node}.jsonl`, import.meta.url), "utf8");
-    const lines = text.trimEnd().split("\n");
-    await post(vizor, node, lines);
-    count += lines.length;
-  }
-  await withFirstScreen(vizor, async (page) => {
-    await waitForText(page, "#headline", /only log lines/);
-    await waitForText(page, "#events-summary", new RegExp(`of ${count}\\b`));
-    assert.ok(await page.isVisible("vizor-events"));
-    // No invariant could be checked, so the UI must not claim that any holds.
-    assert.ok(await page.isHidden("#checks-mark"));
-    await page.screenshot({ path: join(ARTIFACTS, "hclog.png") });
+test(
+  "the first screen lists hclog lines with their level, message and fields",
+  OPTIONS,
+  async (t) => {
+    const vizor = await Vizor.start(["serve", "-assets", UI_DIR]);
+    t.after(() => vizor.stop());
+    let count = 0;
+    for (const node of NODES) {
+      const text = await readFile(
+        new URL(`../../../fixtures/hclog/${node}.jsonl`, import.meta.url),
+        "utf8",
+      );
+      const lines = text.trimEnd().split("\n");
+      await post(vizor, node, lines);
+      count += lines.length;
+    }
+    await withFirstScreen(vizor, async (page) => {
+      await waitForText(page, "#headline", /only log lines/);
+      await waitForText(page, "#events-summary", new RegExp(`of ${count}\\b`));
+      assert.ok(await page.isVisible("vizor-events"));
+      // No invariant could be checked, so the UI must not claim that any holds.
+      assert.ok(await page.isHidden("#checks-mark"));
+      await page.screenshot({ path: join(ARTIFACTS, "hclog.png") });
 
-    await page.fill("#filter", "heartbeat timeout");
-    const warning = await waitForRow(page, /^heartbeat timeout reached/);
-    assert.match(await page.getAttribute(warning, "class"), /\bl-warn\b/);
+      await page.fill("#filter", "heartbeat timeout");
+      const warning = await waitForRow(page, /^heartbeat timeout reached/);
+      assert.match(await page.getAttribute(warning, "class"), /\bl-warn\b/);
 
-    await page.fill("#filter", "node:node0 candidate");
-    const candidate = await waitForRow(page, /^entering candidate state.* term=2/);
-    await page.click(candidate);
-    await waitForText(page, "vizor-events .open", /"lvl": "info"/);
-    await waitForText(page, "vizor-events .open", /"kv":\{.*"term":2/);
+      await page.fill("#filter", "node:node0 candidate");
+      const candidate = await waitForRow(page, /^entering candidate state.* term=2/);
+      await page.click(candidate);
+      await waitForText(page, "vizor-events .open", /"lvl": "info"/);
+      await waitForText(page, "vizor-events .open", /"kv":\{.*"term":2/);
 
-    // A link identifies the line even though log lines have no sequence number.
-    await until("put the cursor position in the URL", () => /at=node0\/0\/\d+/.test(page.url()));
-    await page.reload();
-    await page.waitForSelector(`${candidate}[aria-selected="true"]`);
-  });
-});
+      // A link identifies the line even though log lines have no sequence number.
+      await until("put the cursor position in the URL", () => /at=node0\/0\/\d+/.test(page.url()));
+      await page.reload();
+      await page.waitForSelector(`${candidate}[aria-selected="true"]`);
+    });
+  },
+);
 
 test("a line of plain text replaces the empty state", OPTIONS, async (t) => {
   const vizor = await Vizor.start(["serve", "-assets", UI_DIR]);

@@ -15,7 +15,11 @@ const press = (page, name) => page.getByRole("button", { name, exact: true }).la
 const go = (page, hash) => page.evaluate((to) => (location.hash = to), hash);
 const capture = (page, name) => page.screenshot({ path: join(ARTIFACTS, `health-${name}.png`) });
 const attachAsRoot = (cluster) =>
-  cluster.attach(["--endpoints", cluster.members.map(({ url }) => url).join(), "--user=root:root-password"]);
+  cluster.attach([
+    "--endpoints",
+    cluster.members.map(({ url }) => url).join(),
+    "--user=root:root-password",
+  ]);
 
 async function openPage(t, url) {
   const { page, problems } = await newTab(url, { viewport: { width: 1280, height: 800 } });
@@ -36,7 +40,9 @@ async function signIn(page, user) {
   await page.keyboard.press("Enter");
   await see(page, ".console-head", /Sign out/);
   const [response] = await Promise.all([
-    page.waitForResponse((other) => other.request().postData()?.includes("/vizor/findings")), go(page, "story")]);
+    page.waitForResponse((other) => other.request().postData()?.includes("/vizor/findings")),
+    go(page, "story"),
+  ]);
   return response.text();
 }
 
@@ -46,39 +52,46 @@ async function signOut(page) {
   await go(page, "story");
 }
 
-test("a vizor that starts without a quorum shows what the members tell anyone", { skip }, async (t) => {
-  const cluster = await EtcdCluster.start(t, 3);
-  await cluster.enableAuth(["root"]);
-  const [survivor, ...others] = cluster.members;
-  for (const member of others) await cluster.kill(member);
-  const page = await openPage(t, (await attachAsRoot(cluster)).url);
-  await see(page, "vizor-members", /cp1\s*no leader/);
-  await page.waitForSelector("#headline .level-bad");
-  assert.deepEqual(await page.locator("vizor-members td").allInnerTexts(), Array(6).fill("–"));
-  await see(page, "#banner", /leader|quorum|majority/);
-  assert.equal(await page.locator("vizor-first").count(), 0, "the example was shown");
-  assert.doesNotMatch(await page.innerText("body"), /Nothing has happened|No incidents/);
-  await capture(page, "no-login");
-  await go(page, "view=overview");
-  await page.waitForSelector('body[data-view="overview"] #headline .level-bad');
-  await capture(page, "no-login-overview");
-  await go(page, "story");
+test(
+  "a vizor that starts without a quorum shows what the members tell anyone",
+  { skip },
+  async (t) => {
+    const cluster = await EtcdCluster.start(t, 3);
+    await cluster.enableAuth(["root"]);
+    const [survivor, ...others] = cluster.members;
+    for (const member of others) await cluster.kill(member);
+    const page = await openPage(t, (await attachAsRoot(cluster)).url);
+    await see(page, "vizor-members", /cp1\s*no leader/);
+    await page.waitForSelector("#headline .level-bad");
+    assert.deepEqual(await page.locator("vizor-members td").allInnerTexts(), Array(6).fill("–"));
+    await see(page, "#banner", /leader|quorum|majority/);
+    assert.equal(await page.locator("vizor-first").count(), 0, "the example was shown");
+    assert.doesNotMatch(await page.innerText("body"), /Nothing has happened|No incidents/);
+    await capture(page, "no-login");
+    await go(page, "view=overview");
+    await page.waitForSelector('body[data-view="overview"] #headline .level-bad');
+    await capture(page, "no-login-overview");
+    await go(page, "story");
 
-  await cluster.kill(survivor);
-  await see(page, "#headline", /unknown/);
-  cluster.revive(survivor);
-  await page.waitForSelector("#headline .level-bad");
+    await cluster.kill(survivor);
+    await see(page, "#headline", /unknown/);
+    cluster.revive(survivor);
+    await page.waitForSelector("#headline .level-bad");
 
-  for (const member of others) cluster.revive(member);
-  await see(page, "#headline", /is the leader/);
-  await see(page, "vizor-members", /cp1.*version.*cp2.*version.*cp3.*version/s);
-  assert.equal(await page.locator("vizor-members tbody tr").count(), 3);
-  await page.waitForSelector("#banner", { state: "hidden" });
-});
+    for (const member of others) cluster.revive(member);
+    await see(page, "#headline", /is the leader/);
+    await see(page, "vizor-members", /cp1.*version.*cp2.*version.*cp3.*version/s);
+    assert.equal(await page.locator("vizor-members tbody tr").count(), 3);
+    await page.waitForSelector("#banner", { state: "hidden" });
+  },
+);
 
 test("a member that has no report yet is shown as starting", { skip }, async (t) => {
   const cluster = await EtcdCluster.start(t, 3);
-  const page = await openPage(t, (await cluster.attach(["--endpoints", cluster.members[0].url])).url);
+  const page = await openPage(
+    t,
+    (await cluster.attach(["--endpoints", cluster.members[0].url])).url,
+  );
   await see(page, "vizor-members", /cp1.*version.*cp2.*version.*cp3.*version/s);
   await Promise.all(cluster.members.map((member) => cluster.kill(member)));
   // With an empty directory, the member waits for the others before it opens a store.
@@ -96,7 +109,11 @@ test("only an administrator sees the name of a failing client", { skip }, async 
   const [NAMED, UNNAMED] = [/The client billing.*payroll/, /whose name only administrators see/];
   const cluster = await EtcdCluster.start(t, 1);
   await cluster.enableAuth(["root", "billing", "guest"]);
-  const login = await cluster.send("POST", "/v1/login", '{"user":"billing","password":"billing-password"}');
+  const login = await cluster.send(
+    "POST",
+    "/v1/login",
+    '{"user":"billing","password":"billing-password"}',
+  );
   const headers = { Authorization: `Bearer ${JSON.parse(login.text).token}` };
   const failing = setInterval(() => cluster.put("payroll", "1", { headers }).catch(() => {}), 200);
   t.after(() => clearInterval(failing));
@@ -123,7 +140,10 @@ test("only an administrator sees the name of a failing client", { skip }, async 
   for (const path of ["events?n=5000", "story", "members", "status", "stats"]) {
     assert.doesNotMatch(await (await fetch(`${vizor.url}api/${path}`)).text(), NAMES, path);
   }
-  const forged = await fetch(`${vizor.url}api/store`, { method: "POST", body: '{"method":"GET","target":"/vizor/findings"}',
-    headers: { "Content-Type": "application/json", "X-Graftd-Startup-Token": "guess" } });
+  const forged = await fetch(`${vizor.url}api/store`, {
+    method: "POST",
+    body: '{"method":"GET","target":"/vizor/findings"}',
+    headers: { "Content-Type": "application/json", "X-Graftd-Startup-Token": "guess" },
+  });
   assert.equal(forged.status, 401);
 });

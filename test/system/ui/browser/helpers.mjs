@@ -37,10 +37,14 @@ export function headlineLeaderOf(page) {
 
 /** Waits until leaderOf() returns a name for which `accept` is true, and returns that name. */
 export async function waitForLeader(page, accept = () => true, timeoutMs = 15_000) {
-  return until("name the leader", async () => {
-    const leader = await leaderOf(page);
-    return leader !== null && accept(leader) ? leader : null;
-  }, timeoutMs);
+  return until(
+    "name the leader",
+    async () => {
+      const leader = await leaderOf(page);
+      return leader !== null && accept(leader) ? leader : null;
+    },
+    timeoutMs,
+  );
 }
 
 /**
@@ -49,10 +53,14 @@ export async function waitForLeader(page, accept = () => true, timeoutMs = 15_00
  */
 export async function waitForText(page, selector, pattern, timeoutMs) {
   let text = "";
-  await until(`show ${pattern} in ${selector}`, async () => {
-    text = await page.textContent(selector);
-    return pattern.test(text);
-  }, timeoutMs).catch((error) => {
+  await until(
+    `show ${pattern} in ${selector}`,
+    async () => {
+      text = await page.textContent(selector);
+      return pattern.test(text);
+    },
+    timeoutMs,
+  ).catch((error) => {
     throw new Error(`${error.message}; it shows: ${text.slice(0, 600)}`);
   });
 }
@@ -60,7 +68,7 @@ export async function waitForText(page, selector, pattern, timeoutMs) {
 /** Opens a view through its tab, or through the More menu if it is there. */
 export async function showView(page, view) {
   const link = `[data-view="${view}"]`;
-  if (await page.locator(`.menu ${link}`).count() > 0) await page.click("#menu");
+  if ((await page.locator(`.menu ${link}`).count()) > 0) await page.click("#menu");
   await page.click(`#tabs ${link}`);
   await page.waitForSelector(`body${link}`);
 }
@@ -75,7 +83,8 @@ export async function useTool(page, action) {
 export async function exportHtml(page) {
   await useTool(page, "export");
   const [download] = await Promise.all([
-    page.waitForEvent("download"), page.click('dialog[open] button:text-is("HTML")'),
+    page.waitForEvent("download"),
+    page.click('dialog[open] button:text-is("HTML")'),
   ]);
   await page.click('dialog[open] button:text-is("Close")');
   return download;
@@ -109,8 +118,12 @@ export function rowsOf(page) {
         const box = row.getBoundingClientRect();
         const text = (selector) => row.querySelector(selector)?.textContent ?? "";
         return {
-          n: Number(row.dataset.n), top: box.top, height: box.height,
-          text: text(".text"), node: text(".node"), flag: text(".flag"),
+          n: Number(row.dataset.n),
+          top: box.top,
+          height: box.height,
+          text: text(".text"),
+          node: text(".node"),
+          flag: text(".flag"),
           selected: row.getAttribute("aria-selected") === "true",
         };
       })
@@ -132,10 +145,13 @@ async function openEvent(page, n) {
   await until(`show event ${n}`, async () => (await rowsOf(page)).some((row) => row.n === n));
   if (await page.isHidden(".open")) await page.click(`.row[data-n="${n}"]`);
   const marker = `event ${n} `;
-  await until("open the details", async () =>
-    !(await page.isHidden(".open")) &&
-    (await page.textContent(".open-head b"))?.startsWith(marker) &&
-    (await page.textContent(".open pre")) !== "loading …");
+  await until(
+    "open the details",
+    async () =>
+      !(await page.isHidden(".open")) &&
+      (await page.textContent(".open-head b"))?.startsWith(marker) &&
+      (await page.textContent(".open pre")) !== "loading …",
+  );
   return page.textContent(".open pre");
 }
 
@@ -156,9 +172,12 @@ async function visitBatch(page, sorted, visit) {
   await page.keyboard.press("Escape");
   for (const n of sorted) {
     const row = await until(`select event ${n}`, async () =>
-      (await rowsOf(page)).find((one) => one.selected && one.n === n));
-    await until(`load event ${n}`, async () =>
-      (await page.textContent(".open pre")) !== "loading …");
+      (await rowsOf(page)).find((one) => one.selected && one.n === n),
+    );
+    await until(
+      `load event ${n}`,
+      async () => (await page.textContent(".open pre")) !== "loading …",
+    );
     await visit(row, await page.textContent(".open pre"));
     await page.keyboard.press("ArrowDown");
   }
@@ -179,8 +198,11 @@ export function countElements(page) {
     return {
       scripts: count("script"),
       injected: count("img, iframe, a, math, animate, base, style, object"),
-      links: count("link"), open: count("dialog[open]"),
-      metas: count("meta"), empties: count("vizor-empty"), harmed: globalThis.__harmed ?? 0,
+      links: count("link"),
+      open: count("dialog[open]"),
+      metas: count("meta"),
+      empties: count("vizor-empty"),
+      harmed: globalThis.__harmed ?? 0,
     };
   });
 }

@@ -30,9 +30,9 @@ async function capture({ page, problems }, name) {
       const path = join(ARTIFACTS, `findings-${name}-${width}-${colorScheme}.png`);
       await page.screenshot({ path, fullPage: true });
     }
-    found.push(...await page.evaluate(layoutProblems));
+    found.push(...(await page.evaluate(layoutProblems)));
   }
-  return [...found, ...await axeViolations(page), ...await problems()];
+  return [...found, ...(await axeViolations(page)), ...(await problems())];
 }
 
 const browser = await openBrowser({ reducedMotion: "reduce" });

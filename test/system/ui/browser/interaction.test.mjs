@@ -10,8 +10,16 @@ import { FakeCluster } from "../fake_cluster.mjs";
 import { ARTIFACTS, OVERVIEW } from "./browser.mjs";
 import { newestRow, newTab, withFakeCluster } from "./fixtures.mjs";
 import {
-  asShownInJson, countElements, forEachEvent, leaderOf, rowsOf, setFilter, showView, until,
-  waitForLeader, waitForText,
+  asShownInJson,
+  countElements,
+  forEachEvent,
+  leaderOf,
+  rowsOf,
+  setFilter,
+  showView,
+  until,
+  waitForLeader,
+  waitForText,
 } from "./helpers.mjs";
 import { HOSTILE, HOSTILE_ONCE } from "./hostile.mjs";
 
@@ -21,61 +29,78 @@ const ROWS_AT_ONCE = 12;
 const waitUntilFrozen = (page) => page.waitForSelector('#pause[aria-label="play"]');
 
 test("the UI shows the leader, and the new leader after an election", async () => {
-  await withFakeCluster(async ({ vizor, cluster, page }) => {
-    assert.equal(await leaderOf(page), "node0");
-    await waitForText(page, "#headline", /^All is well\. node0 is the leader\./);
-    cluster.stop("node0");
-    vizor.push(...cluster.drain());
-    await waitForText(page, "#headline", /no leader/);
-    await page.waitForSelector("#headline .level-bad");
-    await page.waitForSelector('[data-node="node0"][data-state="down"]:not([data-role])');
-    cluster.elect("node2");
-    vizor.push(...cluster.drain());
-    assert.equal(await waitForLeader(page, (name) => name !== "node0"), "node2");
-    await waitForText(page, ".log .leads", /^node2.*T2 no-op/);
-    await page.click('[data-node="node2"]');
-    await waitForText(page, ".node-menu", /commit index 8/);
-    await waitForText(page, "#announcer", /node2 is the leader/);
-  }, { hash: OVERVIEW });
+  await withFakeCluster(
+    async ({ vizor, cluster, page }) => {
+      assert.equal(await leaderOf(page), "node0");
+      await waitForText(page, "#headline", /^All is well\. node0 is the leader\./);
+      cluster.stop("node0");
+      vizor.push(...cluster.drain());
+      await waitForText(page, "#headline", /no leader/);
+      await page.waitForSelector("#headline .level-bad");
+      await page.waitForSelector('[data-node="node0"][data-state="down"]:not([data-role])');
+      cluster.elect("node2");
+      vizor.push(...cluster.drain());
+      assert.equal(await waitForLeader(page, (name) => name !== "node0"), "node2");
+      await waitForText(page, ".log .leads", /^node2.*T2 no-op/);
+      await page.click('[data-node="node2"]');
+      await waitForText(page, ".node-menu", /commit index 8/);
+      await waitForText(page, "#announcer", /node2 is the leader/);
+    },
+    { hash: OVERVIEW },
+  );
 });
 
 test("a candidate shows the votes that it has and needs, and a pre-vote is not a vote", async () => {
-  await withFakeCluster(async ({ vizor, cluster, page }) => {
-    const become = (role, term) => {
-      Object.assign(cluster.state.nodes.node1, { role, term });
-      cluster.event("node1", "role.change", "raft", role, { to: role });
-    };
-    const grant = (from, pre) => cluster.event("node1", "msg.recv", "raft", "receives a vote",
-      { from, kind: pre ? "PreVoteReply" : "RequestVoteReply", granted: true, verdict: "ok" });
-    const shows = (pattern) => {
-      vizor.push(...cluster.drain());
-      return waitForText(page, '[data-node="node1"]', pattern);
-    };
-    become("pre-candidate", 1);
-    grant("node2", true);
-    await shows(/ 2 pre-votes, needs 3/);
-    become("candidate", 2);
-    grant("node3", true);
-    await shows(/ 1 vote, needs 3/);
-    grant("node2", false);
-    await shows(/ 2 votes, needs 3/);
-  }, { names: ["node0", "node1", "node2", "node3", "node4"], hash: OVERVIEW });
+  await withFakeCluster(
+    async ({ vizor, cluster, page }) => {
+      const become = (role, term) => {
+        Object.assign(cluster.state.nodes.node1, { role, term });
+        cluster.event("node1", "role.change", "raft", role, { to: role });
+      };
+      const grant = (from, pre) =>
+        cluster.event("node1", "msg.recv", "raft", "receives a vote", {
+          from,
+          kind: pre ? "PreVoteReply" : "RequestVoteReply",
+          granted: true,
+          verdict: "ok",
+        });
+      const shows = (pattern) => {
+        vizor.push(...cluster.drain());
+        return waitForText(page, '[data-node="node1"]', pattern);
+      };
+      become("pre-candidate", 1);
+      grant("node2", true);
+      await shows(/ 2 pre-votes, needs 3/);
+      become("candidate", 2);
+      grant("node3", true);
+      await shows(/ 1 vote, needs 3/);
+      grant("node2", false);
+      await shows(/ 2 votes, needs 3/);
+    },
+    { names: ["node0", "node1", "node2", "node3", "node4"], hash: OVERVIEW },
+  );
 });
 
 test("a state update without events updates the nodes", async () => {
-  await withFakeCluster(async ({ vizor, page }) => {
-    const state = structuredClone(vizor.state);
-    state.nodes.node1.state = "unreachable";
-    state.faults =
-      [{ id: "f1", kind: "partition", nodes: ["node1"], text: "node1 is partitioned" }];
-    state.violations = [{ rule: "election safety", text: "node0 and node1 both led term 1", n: 3 }];
-    state.counters.malformed = 2;
-    vizor.setState(state);
-    await waitForText(page, '[data-node="node1"].troubled', /unreachable/);
-    await waitForText(page, "#faults", /node1 is partitioned/);
-    await waitForText(page, "#violations", /invariant violated: election safety node0 and/);
-    await waitForText(page, "#counters", /malformed 2/);
-  }, { hash: OVERVIEW });
+  await withFakeCluster(
+    async ({ vizor, page }) => {
+      const state = structuredClone(vizor.state);
+      state.nodes.node1.state = "unreachable";
+      state.faults = [
+        { id: "f1", kind: "partition", nodes: ["node1"], text: "node1 is partitioned" },
+      ];
+      state.violations = [
+        { rule: "election safety", text: "node0 and node1 both led term 1", n: 3 },
+      ];
+      state.counters.malformed = 2;
+      vizor.setState(state);
+      await waitForText(page, '[data-node="node1"].troubled', /unreachable/);
+      await waitForText(page, "#faults", /node1 is partitioned/);
+      await waitForText(page, "#violations", /invariant violated: election safety node0 and/);
+      await waitForText(page, "#counters", /malformed 2/);
+    },
+    { hash: OVERVIEW },
+  );
 });
 
 test("hostile strings in any field are shown as plain text", async () => {
@@ -89,8 +114,10 @@ test("hostile strings in any field are shown as plain text", async () => {
     cluster.write(HOSTILE[1], HOSTILE[0]);
     const [events, state, story] = cluster.drain();
     // Use fromEntries, because assigning to "__proto__" would not create a node with that name.
-    const hostileNodes = HOSTILE.slice(4, 17).map((text) =>
-      [text, { ...state.nodes.node0, role: text, state: text, vote: text }]);
+    const hostileNodes = HOSTILE.slice(4, 17).map((text) => [
+      text,
+      { ...state.nodes.node0, role: text, state: text, vote: text },
+    ]);
     state.nodes = Object.fromEntries([...Object.entries(state.nodes), ...hostileNodes]);
     const [a, b] = [HOSTILE[0], HOSTILE[1]];
     state.verdict = { level: b, text: `${a} leads term 3 · ${b}` };
@@ -98,11 +125,18 @@ test("hostile strings in any field are shown as plain text", async () => {
     state.violations = HOSTILE.map((text) => ({ rule: text, text, n: 1 }));
     state.counters[a] = 3;
     story.now = { ...story.now, level: b, title: [[a]] };
-    story.moments.push({ at: events[0].at, level: b, title: [b], faults: state.faults,
-      states: Object.fromEntries(HOSTILE.map((text) => [text, text])) });
+    story.moments.push({
+      at: events[0].at,
+      level: b,
+      title: [b],
+      faults: state.faults,
+      states: Object.fromEntries(HOSTILE.map((text) => [text, text])),
+    });
     vizor.push(events, state, story);
-    await until("show the hostile headline", async () =>
-      (await page.textContent("#headline")).trim() === sanitize(a));
+    await until(
+      "show the hostile headline",
+      async () => (await page.textContent("#headline")).trim() === sanitize(a),
+    );
     const opened = new Set(HOSTILE_ONCE);
     const ordinals = HOSTILE.map((_, at) => first + at);
     const assertPlainText = (row) => {
@@ -150,8 +184,10 @@ test("hostile strings in any field are shown as plain text", async () => {
     await until("close the help", async () => (await page.locator("dialog[open]").count()) === 0);
     assert.deepEqual(await countElements(page), before);
     const problems = await tab.problems();
-    console.log(`# U15: ${seen.size} hostile strings in every field: ` +
-      `${(await countElements(page)).harmed} scripts ran, ${problems.length} other problems`);
+    console.log(
+      `# U15: ${seen.size} hostile strings in every field: ` +
+        `${(await countElements(page)).harmed} scripts ran, ${problems.length} other problems`,
+    );
     assert.ok(seen.size >= 200);
     assert.deepEqual(problems, []);
     const wide = await page.evaluate(() => document.documentElement.scrollWidth - innerWidth);
@@ -169,8 +205,10 @@ test("pausing freezes the view, counts new events and loses none", async () => {
     cluster.stop("node1");
     const [events, ...verdict] = cluster.drain();
     vizor.push(events, ...verdict);
-    await until("count the new events", async () =>
-      (await page.textContent("#follow")) === `${events.length} new · Back to now`);
+    await until(
+      "count the new events",
+      async () => (await page.textContent("#follow")) === `${events.length} new · Back to now`,
+    );
     assert.equal(await page.textContent("#headline"), before);
     assert.equal((await newestRow(page)).n, shown.n);
     await waitForText(page, "#pause-note", /^frozen at .*; now: node1 is down/);
@@ -181,61 +219,75 @@ test("pausing freezes the view, counts new events and loses none", async () => {
 });
 
 test("scrolling up pauses, the arrows select, Enter opens and Escape closes", async () => {
-  await withFakeCluster(async ({ vizor, page }) => {
-    await page.hover(".scroller");
-    await page.mouse.wheel(0, -300);
-    await waitUntilFrozen(page);
-    await page.keyboard.press("End");
-    await page.keyboard.press("ArrowUp");
-    await page.keyboard.press("Enter");
-    await until("open the details", async () => !(await page.isHidden(".open")));
-    const selected = (await rowsOf(page)).find((row) => row.selected);
-    const event = vizor.events[selected.n];
-    assert.equal(selected.text, event.text);
-    assert.match(await page.textContent(".open-head b"), new RegExp(`^event ${selected.n} `));
-    assert.deepEqual(JSON.parse(await page.textContent(".open pre")), event);
-    const frame = await page.evaluate(() => {
-      const open = document.querySelector(".open").getBoundingClientRect();
-      return open.bottom <= document.querySelector(".scroller").getBoundingClientRect().bottom + 1;
-    });
-    assert.ok(frame, "the details are in view");
-    await page.keyboard.press("Escape");
-    await until("close the details", async () => page.isHidden(".open"));
-    await page.keyboard.press("Home");
-    assert.equal((await until("select the first event", async () =>
-      (await rowsOf(page)).find((row) => row.selected && row.n === 0))).n, 0);
-  }, { writes: 20 });
+  await withFakeCluster(
+    async ({ vizor, page }) => {
+      await page.hover(".scroller");
+      await page.mouse.wheel(0, -300);
+      await waitUntilFrozen(page);
+      await page.keyboard.press("End");
+      await page.keyboard.press("ArrowUp");
+      await page.keyboard.press("Enter");
+      await until("open the details", async () => !(await page.isHidden(".open")));
+      const selected = (await rowsOf(page)).find((row) => row.selected);
+      const event = vizor.events[selected.n];
+      assert.equal(selected.text, event.text);
+      assert.match(await page.textContent(".open-head b"), new RegExp(`^event ${selected.n} `));
+      assert.deepEqual(JSON.parse(await page.textContent(".open pre")), event);
+      const frame = await page.evaluate(() => {
+        const open = document.querySelector(".open").getBoundingClientRect();
+        return (
+          open.bottom <= document.querySelector(".scroller").getBoundingClientRect().bottom + 1
+        );
+      });
+      assert.ok(frame, "the details are in view");
+      await page.keyboard.press("Escape");
+      await until("close the details", async () => page.isHidden(".open"));
+      await page.keyboard.press("Home");
+      assert.equal(
+        (
+          await until("select the first event", async () =>
+            (await rowsOf(page)).find((row) => row.selected && row.n === 0),
+          )
+        ).n,
+        0,
+      );
+    },
+    { writes: 20 },
+  );
 });
 
 test("scrolling while paused redraws only the table", async () => {
-  await withFakeCluster(async ({ page }) => {
-    await page.keyboard.press("Space");
-    await waitUntilFrozen(page);
-    await page.hover(".scroller");
-    // Count canvas repaints. The timeline's canvas is repainted whenever all views are drawn.
-    await page.evaluate(() => {
-      globalThis.__repaints = 0;
-      const { clearRect } = CanvasRenderingContext2D.prototype;
-      CanvasRenderingContext2D.prototype.clearRect = function (...rect) {
-        globalThis.__repaints += 1;
-        clearRect.apply(this, rect);
-      };
-    });
-    const repaints = () => page.evaluate(() => globalThis.__repaints);
-    // Pausing redraws the panels one after another, so wait until that has finished.
-    await page.waitForTimeout(400);
-    const [before, start] = [await repaints(), Date.now()];
-    for (let i = 0; i < 10; i += 1) {
-      const [top] = await rowsOf(page);
-      await page.mouse.wheel(0, -44);
-      await until("scroll", async () => (await rowsOf(page))[0].n < top.n);
-    }
-    // An idle page repaints the timeline twice a second, to show new verdicts.
-    const drawn = await repaints();
-    assert.ok(drawn - before <= (Date.now() - start) / 500 + 1, `${drawn - before} repaints`);
-    await page.keyboard.press("ArrowLeft");
-    await until("repaint the timeline", async () => (await repaints()) > drawn);
-  }, { writes: 20 });
+  await withFakeCluster(
+    async ({ page }) => {
+      await page.keyboard.press("Space");
+      await waitUntilFrozen(page);
+      await page.hover(".scroller");
+      // Count canvas repaints. The timeline's canvas is repainted whenever all views are drawn.
+      await page.evaluate(() => {
+        globalThis.__repaints = 0;
+        const { clearRect } = CanvasRenderingContext2D.prototype;
+        CanvasRenderingContext2D.prototype.clearRect = function (...rect) {
+          globalThis.__repaints += 1;
+          clearRect.apply(this, rect);
+        };
+      });
+      const repaints = () => page.evaluate(() => globalThis.__repaints);
+      // Pausing redraws the panels one after another, so wait until that has finished.
+      await page.waitForTimeout(400);
+      const [before, start] = [await repaints(), Date.now()];
+      for (let i = 0; i < 10; i += 1) {
+        const [top] = await rowsOf(page);
+        await page.mouse.wheel(0, -44);
+        await until("scroll", async () => (await rowsOf(page))[0].n < top.n);
+      }
+      // An idle page repaints the timeline twice a second, to show new verdicts.
+      const drawn = await repaints();
+      assert.ok(drawn - before <= (Date.now() - start) / 500 + 1, `${drawn - before} repaints`);
+      await page.keyboard.press("ArrowLeft");
+      await until("repaint the timeline", async () => (await repaints()) > drawn);
+    },
+    { writes: 20 },
+  );
 });
 
 test("the filter selects rows, is stored in the URL and reports syntax errors", async () => {
@@ -245,8 +297,9 @@ test("the filter selects rows, is stored in the URL and reports syntax errors", 
     const rows = await rowsOf(page);
     assert.ok(rows.length >= 6);
     assert.ok(rows.every((row) => typeOf(row) === "commit" && row.node === "node1"));
-    await until("put the filter in the URL", () => page.evaluate(() =>
-      location.hash === "#view=nodes&f=node%3Anode1+type%3Acommit"));
+    await until("put the filter in the URL", () =>
+      page.evaluate(() => location.hash === "#view=nodes&f=node%3Anode1+type%3Acommit"),
+    );
     await setFilter(page, "nodes:node1");
     await waitForText(page, "#filter-error", /“nodes” is not a field/);
     assert.equal((await rowsOf(page)).length, rows.length);
@@ -266,15 +319,17 @@ test("the filter selects rows, is stored in the URL and reports syntax errors", 
 
 test("heartbeats are hidden by default and can be shown", async () => {
   await withFakeCluster(async ({ vizor, page }) => {
-    const routine = vizor.events.filter((event) => event.type.startsWith("msg.") &&
-      event.d.kind !== "RequestVote").length;
+    const routine = vizor.events.filter(
+      (event) => event.type.startsWith("msg.") && event.d.kind !== "RequestVote",
+    ).length;
     const summary = await page.textContent("#events-summary");
     assert.match(summary, new RegExp(`${routine} heartbeats hidden`));
     assert.ok((await rowsOf(page)).every((row) => !/heartbeat/.test(row.text)));
     assert.equal(await page.inputValue("#filter"), "");
     await page.click("#heartbeats");
     await until("show heartbeats", async () =>
-      (await rowsOf(page)).some((row) => /match/.test(row.text)));
+      (await rowsOf(page)).some((row) => /match/.test(row.text)),
+    );
     assert.equal(await page.inputValue("#filter"), "");
   });
 });
@@ -284,8 +339,10 @@ test("the UI reports a lost connection, stays usable and resumes afterward", asy
     const last = vizor.events.length - 1;
     await vizor.stop();
     await until("report the disconnection", async () =>
-      /^Not connected since \d\d:\d\d:\d\d\. Retrying\.$/
-        .test(await page.textContent("#banner-text")));
+      /^Not connected since \d\d:\d\d:\d\d\. Retrying\.$/.test(
+        await page.textContent("#banner-text"),
+      ),
+    );
     await waitForText(page, "#connection", /Disconnected/);
     assert.equal(await leaderOf(page), "node0");
     await setFilter(page, "type:commit");
@@ -302,7 +359,9 @@ test("the UI reports a lost connection, stays usable and resumes afterward", asy
     await setFilter(page, "");
     await until("show the latest events without a gap", async () => {
       const rows = await rowsOf(page);
-      return rows.length > 0 && rows.every(({ n }, at) => n === vizor.events.length - rows.length + at);
+      return (
+        rows.length > 0 && rows.every(({ n }, at) => n === vizor.events.length - rows.length + at)
+      );
     });
     const summary = await page.textContent("#events-summary");
     assert.match(summary, new RegExp(`of ${vizor.events.length}`));
@@ -322,15 +381,19 @@ test("the UI discards its events when vizor restarts with a new event log", asyn
     while (vizor.events.length <= before) vizor.push(...update);
     await vizor.start();
     assert.equal(await waitForLeader(page, (name) => name === "n8"), "n8");
-    await until("discard the old rows", async () => (await rowsOf(page)).every((row) =>
-      /^n/.test(row.node) && !row.node.startsWith("node")));
+    await until("discard the old rows", async () =>
+      (await rowsOf(page)).every((row) => /^n/.test(row.node) && !row.node.startsWith("node")),
+    );
   });
 });
 
 test("collapsed and lost events are marked, and a click expands a fold", async () => {
   await withFakeCluster(async ({ vizor, cluster, page }) => {
-    cluster.event("node1", "trace.gap", "node", "112 events lost by the emitter",
-      { from: 9, to: 120, why: "ring full" });
+    cluster.event("node1", "trace.gap", "node", "112 events lost by the emitter", {
+      from: 9,
+      to: 120,
+      why: "ring full",
+    });
     vizor.push(...cluster.drain());
     for (let i = 0; i < 4; i += 1) cluster.write(`f${i}`, "x");
     const [events] = cluster.drain();
@@ -362,7 +425,8 @@ test("an unsupported protocol version is reported in the banner", async () => {
   vizor.version = 9;
   const tab = await newTab(await vizor.start());
   await until("reject it", async () =>
-    /version 9/.test(await tab.page.textContent("#banner-text")));
+    /version 9/.test(await tab.page.textContent("#banner-text")),
+  );
   await tab.page.close();
   await vizor.stop();
 });
@@ -370,9 +434,11 @@ test("an unsupported protocol version is reported in the banner", async () => {
 test("keys work as soon as the document has loaded", async () => {
   await withFakeCluster(async ({ url }) => {
     const { page } = await newTab("about:blank");
-    await page.addInitScript(() => addEventListener("DOMContentLoaded", () => {
-      document.body.dispatchEvent(new KeyboardEvent("keydown", { key: "/", bubbles: true }));
-    }));
+    await page.addInitScript(() =>
+      addEventListener("DOMContentLoaded", () => {
+        document.body.dispatchEvent(new KeyboardEvent("keydown", { key: "/", bubbles: true }));
+      }),
+    );
     await page.goto(url + OVERVIEW);
     await page.waitForSelector('body[data-view="events"] #filter');
     await page.close();

@@ -26,11 +26,17 @@ export function layoutProblems() {
       if (style.overflowX === "visible" && style.overflowY === "visible") continue;
       const box = at.getBoundingClientRect();
       // The event table scrolls virtually, by moving its rows.
-      const scrolls = at.matches(".layer") ||
+      const scrolls =
+        at.matches(".layer") ||
         [style.overflowX, style.overflowY].some((one) => /auto|scroll/.test(one));
       scrolled ||= scrolls;
-      if (!scrolled && (rect.left < box.left - SLACK_PX || rect.right > box.right + SLACK_PX ||
-        rect.top < box.top - SLACK_PX || rect.bottom > box.bottom + SLACK_PX)) {
+      if (
+        !scrolled &&
+        (rect.left < box.left - SLACK_PX ||
+          rect.right > box.right + SLACK_PX ||
+          rect.top < box.top - SLACK_PX ||
+          rect.bottom > box.bottom + SLACK_PX)
+      ) {
         problems.add(`clipped: ${element.textContent.slice(0, 60)}`);
       }
       visible.left = Math.max(visible.left, box.left);
@@ -42,8 +48,9 @@ export function layoutProblems() {
   };
 
   // In a narrow window, the page of the lessons scrolls beneath an opaque bar of buttons.
-  const bar = [...document.querySelectorAll(".moves")]
-    .find((each) => getComputedStyle(each).position === "fixed");
+  const bar = [...document.querySelectorAll(".moves")].find(
+    (each) => getComputedStyle(each).position === "fixed",
+  );
   const barTop = bar?.getBoundingClientRect().top ?? Infinity;
 
   const texts = [];
@@ -52,18 +59,27 @@ export function layoutProblems() {
   while (walker.nextNode()) {
     const element = walker.currentNode.parentElement;
     const text = walker.currentNode.textContent.trim();
-    if (text === "" || element.closest(".unseen, option, script, [hidden]") ||
-      !element.checkVisibility({ opacityProperty: true, visibilityProperty: true })) continue;
+    if (
+      text === "" ||
+      element.closest(".unseen, option, script, [hidden]") ||
+      !element.checkVisibility({ opacityProperty: true, visibilityProperty: true })
+    )
+      continue;
     // The scrubber's event and the command that has run are excerpts of one line.
     if (element.matches("#scrub-text, #outcome:not(.level-bad)")) continue;
-    if (element.scrollWidth > element.clientWidth + 1 && element.clientWidth > 0 &&
-      getComputedStyle(element).textOverflow === "ellipsis") problems.add(`clipped: ${text}`);
+    if (
+      element.scrollWidth > element.clientWidth + 1 &&
+      element.clientWidth > 0 &&
+      getComputedStyle(element).textOverflow === "ellipsis"
+    )
+      problems.add(`clipped: ${text}`);
     if (element.matches(".text") && text.endsWith("…")) problems.add(`clipped: ${text}`);
     range.selectNodeContents(walker.currentNode);
     for (const rect of range.getClientRects()) {
       if (rect.left < -SLACK_PX) problems.add(`left of the window: ${text}`);
       const visible = visibleRect(element, rect);
-      if (!bar?.contains(element) && visible.top < innerHeight) visible.bottom = Math.min(visible.bottom, barTop);
+      if (!bar?.contains(element) && visible.top < innerHeight)
+        visible.bottom = Math.min(visible.bottom, barTop);
       if (visible.right - visible.left < SLACK_PX || visible.bottom - visible.top < SLACK_PX) {
         continue;
       }

@@ -49,7 +49,9 @@ function skipRounds(page) {
 export async function move(page, ...names) {
   await change(page, async () => {
     for (const name of names) {
-      await (/^S\d$/.test(name) ? page.locator(`[data-node="${name}"]`) : button(page, name)).click();
+      await (
+        /^S\d$/.test(name) ? page.locator(`[data-node="${name}"]`) : button(page, name)
+      ).click();
     }
   });
   await skipRounds(page);
@@ -62,7 +64,9 @@ export async function type(page, command) {
 }
 
 export async function goTo(page, id, step) {
-  await page.evaluate((hash) => { location.hash = hash; }, `#lesson=${id}&step=${step}&`);
+  await page.evaluate((hash) => {
+    location.hash = hash;
+  }, `#lesson=${id}&step=${step}&`);
   await until(`open ${id}`, () => page.evaluate(() => !location.hash.endsWith("&")));
 }
 
@@ -70,7 +74,10 @@ export async function goTo(page, id, step) {
 export async function courseOf(vizor) {
   const lessons = [];
   for (const lesson of (await vizor.getJson("api/lessons")).course) {
-    const response = await fetch(`${vizor.url}api/lessons/replay`, { method: "POST", body: lesson.text });
+    const response = await fetch(`${vizor.url}api/lessons/replay`, {
+      method: "POST",
+      body: lesson.text,
+    });
     lessons.push({ ...lesson, ...(await response.json()) });
   }
   return lessons;
@@ -79,7 +86,10 @@ export async function courseOf(vizor) {
 // Returns everything that a student sees of the cluster.
 export function stateOf(page) {
   return page.evaluate(() => [
-    ...[".ring", ".log", "#clock", "#requests"].map((name) => document.querySelector(name).textContent),
+    ...[".ring", ".log", "#clock", "#requests"].map(
+      (name) => document.querySelector(name).textContent,
+    ),
     ...[...document.querySelectorAll(".message, canvas")].map((each) => each.ariaLabel).sort(),
-    ...[...document.querySelectorAll(".log td")].map((cell) => cell.className)]);
+    ...[...document.querySelectorAll(".log td")].map((cell) => cell.className),
+  ]);
 }

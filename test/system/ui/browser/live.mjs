@@ -21,9 +21,11 @@ function batch(from, count) {
   const us = Date.now() * 1000;
   return Array.from({ length: count }, (_, i) => {
     const at = from + i;
-    return `{"v":1,"run":"live","node":"n${at % 3}","inc":1,"seq":${Math.floor(at / 3) + 1},` +
+    return (
+      `{"v":1,"run":"live","node":"n${at % 3}","inc":1,"seq":${Math.floor(at / 3) + 1},` +
       `"hlc":[${us + i},0],"wall":${us + i},"type":"quorum.check","term":1,"mod":"raft",` +
-      '"lvl":"info","d":{"ok":true}}';
+      '"lvl":"info","d":{"ok":true}}'
+    );
   }).join("\n");
 }
 
@@ -44,7 +46,8 @@ export class LiveEvents {
   async feed(seconds) {
     const from = this.sent;
     await sendAtRate(RATE, RATE * seconds, (at, count) =>
-      this.#vizor.ingest(batch(from + at, count)));
+      this.#vizor.ingest(batch(from + at, count)),
+    );
     this.sent += RATE * seconds;
   }
 
@@ -101,8 +104,10 @@ export async function recordPaints(page) {
     };
     // A message posted from a frame is delivered after that frame is painted. The test does not
     // request frames, because a tab that paints continuously has no time to process events.
-    new MutationObserver(() => port2.postMessage(0)).observe(document.querySelector(".layer"),
-      { subtree: true, attributeFilter: ["data-n"] });
+    new MutationObserver(() => port2.postMessage(0)).observe(document.querySelector(".layer"), {
+      subtree: true,
+      attributeFilter: ["data-n"],
+    });
   });
 }
 
@@ -132,10 +137,14 @@ export async function latenciesOf(page, walls) {
  */
 export async function waitForEventCount(page, count) {
   await page.bringToFront();
-  await page.evaluate(setFilter, "-hb");  // Hides all test events, so only folds remain.
-  return until(`account for ${count} events`, async () => {
-    const { loaded, folded } = await page.evaluate(countEvents);
-    const total = loaded + folded;
-    return (count > ROWS_MAX ? total >= RETAINED_MIN : total === count) && { loaded, folded };
-  }, DRAWN_WITHIN_MS);
+  await page.evaluate(setFilter, "-hb"); // Hides all test events, so only folds remain.
+  return until(
+    `account for ${count} events`,
+    async () => {
+      const { loaded, folded } = await page.evaluate(countEvents);
+      const total = loaded + folded;
+      return (count > ROWS_MAX ? total >= RETAINED_MIN : total === count) && { loaded, folded };
+    },
+    DRAWN_WITHIN_MS,
+  );
 }

@@ -6,7 +6,13 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { openCdpBrowser } from "./cdp_browser.mjs";
 import {
-  eventTimes, latenciesOf, LiveEvents, openLive, RATE, recordPaints, RETAINED_MAX,
+  eventTimes,
+  latenciesOf,
+  LiveEvents,
+  openLive,
+  RATE,
+  recordPaints,
+  RETAINED_MAX,
   waitForEventCount,
 } from "./live.mjs";
 import { percentiles, startCpuMeter } from "./measure.mjs";
@@ -68,22 +74,27 @@ test("U3, U7: three tabs lose nothing at 5,000 events per second", { skip: SKIP_
     assert.equal(walls.size, Math.min(events.sent, RETAINED_MAX));
     assert.equal(state.counters.gaps, 0);
     const latency = await latenciesOf(front, walls);
-    const after = await memoryMb(front);  // Measure before a filter hides the rows.
+    const after = await memoryMb(front); // Measure before a filter hides the rows.
     for (const page of pages) {
       assert.equal((await waitForEventCount(page, journal.next)).folded, 0);
       assert.deepEqual(await page.problems(), []);
     }
     const { p50, p99 } = percentiles(latency);
-    console.log(`# U3: event to screen p50 ${p50.toFixed(0)}, p99 ${p99.toFixed(0)} ms in ` +
-      `${latency.length} frames; the goals are 50 and 100; ${cpuUs.toFixed(1)} us of CPU ` +
-      "time per event");
-    console.log(`# U7: ${walls.size} events in ${WARMUP_SECONDS + SECONDS} s, 0 lost by three ` +
-      `tabs; a tab uses ${before.toFixed(0)} to ${after.toFixed(0)} MB, ` +
-      `vizor ${(await vizor.residentMb()).toFixed(0)} MB`);
+    console.log(
+      `# U3: event to screen p50 ${p50.toFixed(0)}, p99 ${p99.toFixed(0)} ms in ` +
+        `${latency.length} frames; the goals are 50 and 100; ${cpuUs.toFixed(1)} us of CPU ` +
+        "time per event",
+    );
+    console.log(
+      `# U7: ${walls.size} events in ${WARMUP_SECONDS + SECONDS} s, 0 lost by three ` +
+        `tabs; a tab uses ${before.toFixed(0)} to ${after.toFixed(0)} MB, ` +
+        `vizor ${(await vizor.residentMb()).toFixed(0)} MB`,
+    );
     assert.ok(latency.length > walls.size / RATE);
     assert.ok(after < MEMORY_MB_MAX, `a tab uses ${after} MB`);
     assert.ok(cpuUs < CPU_US_MAX, `${cpuUs} us of CPU time per event`);
-  }));
+  }),
+);
 
 // Runs in the browser. Records the longest time in ms for which the tab's timers did not run.
 function recordLongestPause() {
@@ -114,11 +125,14 @@ test("U8: a suspended tab does not affect other tabs", { skip: SKIP_PERFORMANCE 
     const catchUpMs = performance.now() - start;
     assert.equal((await waitForEventCount(front, journal.next)).folded, 0);
     const pauseMs = await other.evaluate(() => globalThis.__longestPause);
-    console.log(`# U8: a tab was frozen for ${(pauseMs / 1000).toFixed(1)} s at ${RATE} events/s: ` +
-      `the other had p50 ${latency.p50.toFixed(0)}, p99 ${latency.p99.toFixed(0)} ms, vizor ` +
-      `${residentMb.toFixed(0)} MB; ${(catchUpMs / 1000).toFixed(1)} s after it resumed it had ` +
-      `${loaded} events and a fold of ${folded}`);
+    console.log(
+      `# U8: a tab was frozen for ${(pauseMs / 1000).toFixed(1)} s at ${RATE} events/s: ` +
+        `the other had p50 ${latency.p50.toFixed(0)}, p99 ${latency.p99.toFixed(0)} ms, vizor ` +
+        `${residentMb.toFixed(0)} MB; ${(catchUpMs / 1000).toFixed(1)} s after it resumed it had ` +
+        `${loaded} events and a fold of ${folded}`,
+    );
     assert.ok(pauseMs > SUSPENDED_SECONDS * 900, `suspended for only ${pauseMs} ms`);
     assert.ok(latency.p50 < P50_MAX_MS, `p50 ${latency.p50} ms`);
     for (const page of [other, front]) assert.deepEqual(await page.problems(), []);
-  }));
+  }),
+);

@@ -30,12 +30,18 @@ export function percentiles(times) {
   const sorted = [...times].sort((a, b) => a - b);
   const at = (fraction) =>
     sorted[Math.min(Math.floor(sorted.length * fraction), sorted.length - 1)];
-  return { best: sorted[0], p50: at(0.5), p95: at(0.95), p99: at(0.99), count: sorted.length,
-    text: `best ${sorted[0].toFixed(0)}, p50 ${at(0.5).toFixed(0)}, p99 ${at(0.99).toFixed(0)} ms` };
+  return {
+    best: sorted[0],
+    p50: at(0.5),
+    p95: at(0.95),
+    p99: at(0.99),
+    count: sorted.length,
+    text: `best ${sorted[0].toFixed(0)}, p50 ${at(0.5).toFixed(0)}, p99 ${at(0.99).toFixed(0)} ms`,
+  };
 }
 
 // Returns a DevTools session. A CdpPage is its own session.
-const sessionOf = (page) => page.send ? page : page.context().newCDPSession(page);
+const sessionOf = (page) => (page.send ? page : page.context().newCDPSession(page));
 
 /** Throttles the tab's CPU by the factor `slowdown`; 1 turns throttling off. */
 export async function throttleCpu(page, slowdown) {
@@ -47,14 +53,20 @@ export async function throttleCpu(page, slowdown) {
 export async function startCpuMeter(page) {
   const meter = await sessionOf(page);
   await meter.send("Performance.enable", { timeDomain: "threadTicks" });
-  return async () => (await meter.send("Performance.getMetrics")).metrics
-    .find((metric) => metric.name === "TaskDuration").value * 1000;
+  return async () =>
+    (await meter.send("Performance.getMetrics")).metrics.find(
+      (metric) => metric.name === "TaskDuration",
+    ).value * 1000;
 }
 
 function frameStats(times, seconds) {
   const stats = percentiles(times);
-  return { ...stats, text: `${(times.length / seconds).toFixed(1)} fps, ` +
-    `p50 ${stats.p50.toFixed(1)}, p95 ${stats.p95.toFixed(1)}, p99 ${stats.p99.toFixed(1)} ms` };
+  return {
+    ...stats,
+    text:
+      `${(times.length / seconds).toFixed(1)} fps, ` +
+      `p50 ${stats.p50.toFixed(1)}, p95 ${stats.p95.toFixed(1)}, p99 ${stats.p99.toFixed(1)} ms`,
+  };
 }
 
 /**

@@ -51,35 +51,44 @@ async function measureLoad(slowdown, leader) {
     await tab.page.goto(vizor.url);
     await until("name the leader", async () => (await headlineLeaderOf(tab.page)) === leader);
     const leaderMs = (await tab.page.evaluate(() => globalThis.__leaderShownAt)) - opened;
-    const paintMs = await tab.page.evaluate(() =>
-      performance.getEntriesByName("first-contentful-paint")[0]?.startTime ?? NaN);
+    const paintMs = await tab.page.evaluate(
+      () => performance.getEntriesByName("first-contentful-paint")[0]?.startTime ?? NaN,
+    );
     return { leaderMs, paintMs, problems: await tab.problems() };
   } finally {
     await tab.page.close();
   }
 }
 
-test("U1, U2: a new tab shows the leader quickly with a million stored events", { skip }, async () => {
-  const status = await vizor.getJson("/api/status");
-  assert.ok(status.journal.next >= 1_000_000);
-  const { leader } = status.state;
-  assert.ok(leader, `the recording ends without a leader: ${status.state.verdict.text}`);
-  const attempts = [];
-  for (let i = 0; i < 5; i += 1) attempts.push(await measureLoad(1, leader));
-  const leaderMs = percentiles(attempts.map((one) => one.leaderMs));
-  const paintMs = percentiles(attempts.map((one) => one.paintMs));
-  const problems = attempts.flatMap((one) => one.problems);
-  console.log(`# U1: the leader is shown after ${leaderMs.text}; the goal is 1,000`);
-  console.log(`# U2: the first paint comes after ${paintMs.text}; the goal is 200; ` +
-    `${problems.length} cross-origin requests`);
-  const slow =
-    percentiles([(await measureLoad(4, leader)).leaderMs, (await measureLoad(4, leader)).leaderMs]);
-  console.log(`# U1: with the CPU throttled 4x, after ${slow.text}; the goal is 1,000`);
-  // The limits are higher than the goals, because a busy machine also paints late.
-  assert.ok(leaderMs.best < 3000 && slow.best < 8000);
-  assert.ok(paintMs.best < 1500);
-  assert.deepEqual(problems, []);
-});
+test(
+  "U1, U2: a new tab shows the leader quickly with a million stored events",
+  { skip },
+  async () => {
+    const status = await vizor.getJson("/api/status");
+    assert.ok(status.journal.next >= 1_000_000);
+    const { leader } = status.state;
+    assert.ok(leader, `the recording ends without a leader: ${status.state.verdict.text}`);
+    const attempts = [];
+    for (let i = 0; i < 5; i += 1) attempts.push(await measureLoad(1, leader));
+    const leaderMs = percentiles(attempts.map((one) => one.leaderMs));
+    const paintMs = percentiles(attempts.map((one) => one.paintMs));
+    const problems = attempts.flatMap((one) => one.problems);
+    console.log(`# U1: the leader is shown after ${leaderMs.text}; the goal is 1,000`);
+    console.log(
+      `# U2: the first paint comes after ${paintMs.text}; the goal is 200; ` +
+        `${problems.length} cross-origin requests`,
+    );
+    const slow = percentiles([
+      (await measureLoad(4, leader)).leaderMs,
+      (await measureLoad(4, leader)).leaderMs,
+    ]);
+    console.log(`# U1: with the CPU throttled 4x, after ${slow.text}; the goal is 1,000`);
+    // The limits are higher than the goals, because a busy machine also paints late.
+    assert.ok(leaderMs.best < 3000 && slow.best < 8000);
+    assert.ok(paintMs.best < 1500);
+    assert.deepEqual(problems, []);
+  },
+);
 
 async function repeatMove(move) {
   for (let i = 0; i < 120; i += 1) await move(i);
@@ -99,29 +108,43 @@ async function scrollAndPan(slowdown) {
     // Scroll past the loaded rows, so that the UI has to fetch earlier events.
     const step = await page.evaluate(() => document.querySelector(".scroller").scrollHeight / 60);
     const scrolled = await measureFrames(page, () =>
-      repeatMove((i) => page.mouse.wheel(0, i % 3 ? -step : -60)));
-    await until("show earlier events", async () =>
-      (await page.textContent("#events-summary")) !== first);
+      repeatMove((i) => page.mouse.wheel(0, i % 3 ? -step : -60)),
+    );
+    await until(
+      "show earlier events",
+      async () => (await page.textContent("#events-summary")) !== first,
+    );
     await showView(page, "overview");
     await page.getByRole("button", { name: "By time" }).click();
     const box = await page.locator("vizor-spacetime canvas").boundingBox();
     const y = box.y + box.height / 2;
     await page.mouse.move(box.x + box.width / 2, y);
     await page.mouse.down();
-    const panned = await measureFrames(page, () => repeatMove((i) =>
-      page.mouse.move(box.x + box.width / 2 + (i % 60 < 30 ? i % 60 : 60 - (i % 60)) * 8, y)));
+    const panned = await measureFrames(page, () =>
+      repeatMove((i) =>
+        page.mouse.move(box.x + box.width / 2 + (i % 60 < 30 ? i % 60 : 60 - (i % 60)) * 8, y),
+      ),
+    );
     await page.mouse.up();
-    return [["scrolling", scrolled], ["panning", panned]];
+    return [
+      ["scrolling", scrolled],
+      ["panning", panned],
+    ];
   } finally {
     await tab.page.close();
   }
 }
 
 test("U5: frame times while scrolling and panning", { skip }, async () => {
-  for (const [slowdown, goal] of [[1, "p95 16.8, p99 33.4"], [4, "30 fps"]]) {
+  for (const [slowdown, goal] of [
+    [1, "p95 16.8, p99 33.4"],
+    [4, "30 fps"],
+  ]) {
     for (const [action, frames] of await scrollAndPan(slowdown)) {
-      console.log(`# U5: ${action}, CPU throttled ${slowdown}x: ` +
-        `${frames.text}; the goal is ${goal}; ${frames.cpuMs.toFixed(1)} ms of CPU time per frame`);
+      console.log(
+        `# U5: ${action}, CPU throttled ${slowdown}x: ` +
+          `${frames.text}; the goal is ${goal}; ${frames.cpuMs.toFixed(1)} ms of CPU time per frame`,
+      );
       assert.ok(frames.cpuMs < 30 * slowdown, `${frames.cpuMs} ms of CPU time per frame`);
       assert.ok(frames.p50 < 250);
     }
@@ -144,18 +167,22 @@ test("U6: stepping to another event redraws the whole UI quickly", { skip }, asy
         const key = i % 10 === 9 ? "[" : "ArrowLeft";
         document.body.dispatchEvent(new KeyboardEvent("keydown", { key, bubbles: true }));
         // A message posted from an animation frame is delivered after that frame is painted.
-        await new Promise((done) => requestAnimationFrame(() => {
-          const { port1, port2 } = new MessageChannel();
-          port1.onmessage = done;
-          port2.postMessage(0);
-        }));
+        await new Promise((done) =>
+          requestAnimationFrame(() => {
+            const { port1, port2 } = new MessageChannel();
+            port1.onmessage = done;
+            port2.postMessage(0);
+          }),
+        );
         durations.push(performance.now() - begin);
       }
       return durations;
     });
     const cpuPerStep = ((await cpuMs()) - before) / times.length;
-    console.log(`# U6: a step is painted after ${percentiles(times).text}; the goal is p99 50; ` +
-      `${cpuPerStep.toFixed(1)} ms of CPU time`);
+    console.log(
+      `# U6: a step is painted after ${percentiles(times).text}; the goal is p99 50; ` +
+        `${cpuPerStep.toFixed(1)} ms of CPU time`,
+    );
     assert.match(await page.textContent("#scrub-text"), /^[\d:.]+ \S/);
     assert.ok(cpuPerStep < 50, `${cpuPerStep} ms of CPU time per step`);
     assert.ok(percentiles(times).p50 < 500);

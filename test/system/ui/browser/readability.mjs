@@ -12,9 +12,12 @@ export async function unreadableTexts() {
   const problems = [];
   for (let text = texts.nextNode(); text; text = texts.nextNode()) {
     const box = text.parentElement;
-    if (!text.data.trim() ||
+    if (
+      !text.data.trim() ||
       !box.checkVisibility({ visibilityProperty: true, opacityProperty: true }) ||
-        box.closest(".unseen, noscript, script")) continue;
+      box.closest(".unseen, noscript, script")
+    )
+      continue;
     const range = document.createRange();
     range.selectNodeContents(text);
     const excerpt = text.data.trim().slice(0, 40);
@@ -32,18 +35,22 @@ export async function unreadableTexts() {
       }
     }
   }
-  lines.forEach((one, at) => lines.slice(at + 1).forEach((other) => {
-    // Labels rotated by 45 degrees are side by side; only their bounding boxes overlap.
-    const rotated = [one, other].every(({ text }) => text.parentElement.matches("text[transform]"));
-    if (one.text === other.text || rotated) return;
-    const overlapX = Math.min(one.right, other.right) - Math.max(one.left, other.left);
-    const overlapY = Math.min(one.bottom, other.bottom) - Math.max(one.top, other.top);
-    // A line box is taller than its glyphs, so allow a small vertical overlap.
-    const tolerance = 0.3 * Math.min(one.bottom - one.top, other.bottom - other.top);
-    if (overlapX > 1 && overlapY > tolerance) {
-      problems.push(`“${one.excerpt}” and “${other.excerpt}” overlap`);
-    }
-  }));
+  lines.forEach((one, at) =>
+    lines.slice(at + 1).forEach((other) => {
+      // Labels rotated by 45 degrees are side by side; only their bounding boxes overlap.
+      const rotated = [one, other].every(({ text }) =>
+        text.parentElement.matches("text[transform]"),
+      );
+      if (one.text === other.text || rotated) return;
+      const overlapX = Math.min(one.right, other.right) - Math.max(one.left, other.left);
+      const overlapY = Math.min(one.bottom, other.bottom) - Math.max(one.top, other.top);
+      // A line box is taller than its glyphs, so allow a small vertical overlap.
+      const tolerance = 0.3 * Math.min(one.bottom - one.top, other.bottom - other.top);
+      if (overlapX > 1 && overlapY > tolerance) {
+        problems.push(`“${one.excerpt}” and “${other.excerpt}” overlap`);
+      }
+    }),
+  );
   if (document.documentElement.scrollWidth > innerWidth) problems.push("wider than the window");
   return problems;
 }

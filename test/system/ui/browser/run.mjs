@@ -21,7 +21,13 @@ import { parseArgs, promisify } from "node:util";
 import { sanitize } from "../../../../viz/ui/core/sanitize.js";
 import { ARTIFACTS, EVENTS, openBrowser, openTab, OVERVIEW } from "./browser.mjs";
 import {
-  asShownInJson, countElements, forEachEvent, headlineLeaderOf, setFilter, until, waitForLeader,
+  asShownInJson,
+  countElements,
+  forEachEvent,
+  headlineLeaderOf,
+  setFilter,
+  until,
+  waitForLeader,
 } from "./helpers.mjs";
 import { HOSTILE_ONCE } from "./hostile.mjs";
 
@@ -75,14 +81,19 @@ async function checkHostileKeys(page, { vizor, node, timeoutMs }) {
   for (const key of KEYS) await write(node, key, key);
   const keyOf = new Map();
   for (const key of KEYS) {
-    const event = await until(`receive an event with the key ${JSON.stringify(key)}`,
-      () => eventWithKey(vizor, key, from), timeoutMs);
+    const event = await until(
+      `receive an event with the key ${JSON.stringify(key)}`,
+      () => eventWithKey(vizor, key, from),
+      timeoutMs,
+    );
     keyOf.set(event.n, key);
   }
   await forEachEvent(page, keyOf.keys(), (row, shown) => {
     const key = keyOf.get(row.n);
-    assert.ok(shown.includes(asShownInJson(key).slice(0, 100)),
-      `the key is text: ${sanitize(key)}`);
+    assert.ok(
+      shown.includes(asShownInJson(key).slice(0, 100)),
+      `the key is text: ${sanitize(key)}`,
+    );
   });
   await setFilter(page, "-hb");
   await page.keyboard.press("Escape");
@@ -114,12 +125,18 @@ async function check(browser, options) {
   const old = await until("name the leader", () => headlineLeaderOf(page), options.timeoutMs);
   await kill(options.kill, old);
   const killed = Date.now();
-  const next = await until("name a new leader", async () => {
-    const name = await headlineLeaderOf(page);
-    return name !== old && name;
-  }, options.timeoutMs);
-  console.log(`ui: names ${next} instead of ${old} after ${Date.now() - killed} ms: ` +
-    `${await page.innerText("#headline")}`);
+  const next = await until(
+    "name a new leader",
+    async () => {
+      const name = await headlineLeaderOf(page);
+      return name !== old && name;
+    },
+    options.timeoutMs,
+  );
+  console.log(
+    `ui: names ${next} instead of ${old} after ${Date.now() - killed} ms: ` +
+      `${await page.innerText("#headline")}`,
+  );
   await page.screenshot({ path: join(ARTIFACTS, "run-after.png") });
   assert.deepEqual(await tab.problems(), [], "the tab had errors or security violations");
 }

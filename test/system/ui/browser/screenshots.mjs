@@ -31,7 +31,10 @@ try {
   await waitForText(page, "#headline", /cut off.*is the leader/);
   // Closing the menu has left a focus ring around the old leader.
   await page.evaluate(() => document.activeElement.blur());
-  for (const [colorScheme, name] of [["light", "page.png"], ["dark", "page-dark.png"]]) {
+  for (const [colorScheme, name] of [
+    ["light", "page.png"],
+    ["dark", "page-dark.png"],
+  ]) {
     await page.emulateMedia({ colorScheme });
     // The canvases take the new colors when the next events arrive.
     await page.waitForTimeout(500);

@@ -14,10 +14,23 @@ import { ARTIFACTS, OVERVIEW } from "./browser.mjs";
 import { press } from "./demo.mjs";
 import { newTab } from "./fixtures.mjs";
 import {
-  cursorOf, drop, exportHtml, showView, until, waitForCursor, waitForLeader, waitForText,
+  cursorOf,
+  drop,
+  exportHtml,
+  showView,
+  until,
+  waitForCursor,
+  waitForLeader,
+  waitForText,
 } from "./helpers.mjs";
 import {
-  freePort, idleLines, PROGRAM, SKIP_IF_NOT_BUILT, SKIP_IF_NOT_BUNDLED, temporaryDirectory, UI_DIR,
+  freePort,
+  idleLines,
+  PROGRAM,
+  SKIP_IF_NOT_BUILT,
+  SKIP_IF_NOT_BUNDLED,
+  temporaryDirectory,
+  UI_DIR,
   Vizor,
 } from "./vizor.mjs";
 
@@ -59,7 +72,8 @@ test("search covers all stored events, forward and backward", { skip }, async ()
     await page.keyboard.press("Shift+Enter");
     await waitForCursor(page, numbers.at(-1));
     await until("report that the search wrapped", async () =>
-      /“"to":"LEADER"”: search wrapped to the end/.test(await page.textContent("#banner")));
+      /“"to":"LEADER"”: search wrapped to the end/.test(await page.textContent("#banner")),
+    );
     await page.keyboard.press("Escape");
     for (const n of numbers.slice(0, 2)) {
       await page.click('[data-action="next-match"]');
@@ -91,7 +105,7 @@ test("a full tab drops events, and search and links still find them", { skip }, 
   };
   try {
     await sendUpTo(ROWS_MAX + 5000);
-    assert.ok(await slider("min") > 5000);
+    assert.ok((await slider("min")) > 5000);
     await page.click("#heartbeats");
     await page.fill("#find", '"seq":101,');
     await page.press("#find", "Enter");
@@ -113,8 +127,12 @@ test("a full tab drops events, and search and links still find them", { skip }, 
 test("the timeline covers all stored events and can jump to unloaded ones", { skip }, async () => {
   await withReplay(async ({ page }) => {
     // Ignore requests for single events, which look up the terms of entries that are not loaded.
-    const batchRequests = await page.evaluate(() => performance.getEntriesByType("resource")
-      .filter(({ name }) => /\/api\/events.*&n=(?!1$)/.test(name)).length);
+    const batchRequests = await page.evaluate(
+      () =>
+        performance
+          .getEntriesByType("resource")
+          .filter(({ name }) => /\/api\/events.*&n=(?!1$)/.test(name)).length,
+    );
     assert.ok(batchRequests <= 1, "only the last batch of events was loaded");
     // Retry, because the timeline covers only the loaded events until the first one is known.
     await until("go to the beginning", async () => {
@@ -131,11 +149,15 @@ test("the timeline covers all stored events and can jump to unloaded ones", { sk
   });
 });
 
-const statesOf = (page) => page.locator("[data-node][data-state]")
-  .evaluateAll((nodes) => nodes.map(({ dataset }) => `${dataset.node} ${dataset.state}`));
+const statesOf = (page) =>
+  page
+    .locator("[data-node][data-state]")
+    .evaluateAll((nodes) => nodes.map(({ dataset }) => `${dataset.node} ${dataset.state}`));
 
 // In the recording, node0 wins the first of three elections, and is cut off during the second.
-const ELECTIONS = recordedEvents().filter(({ type, d }) => type === "role.change" && d.to === "leader");
+const ELECTIONS = recordedEvents().filter(
+  ({ type, d }) => type === "role.change" && d.to === "leader",
+);
 
 async function assertVerdictOfSecondElection(page) {
   await waitForCursor(page, ELECTIONS[1].n);
@@ -144,21 +166,27 @@ async function assertVerdictOfSecondElection(page) {
   await until("mark node0", async () => (await statesOf(page)).join() === "node0 cut off");
 }
 
-test("[ finds an election that is not loaded, and the past has vizor's verdict", { skip }, async () => {
-  await withReplay(async ({ page }) => {
-    assert.ok(await page.getAttribute(".slider", "aria-valuemin") > ELECTIONS[0].n);
-    for (const election of [...ELECTIONS].reverse()) {
-      await page.keyboard.press("[");
-      await waitForCursor(page, election.n);
-    }
-    await waitForText(page, "#headline", /^No failure is known\. node0 is the leader\./);
-    await page.keyboard.press("]");
-    await assertVerdictOfSecondElection(page);
-  });
-});
+test(
+  "[ finds an election that is not loaded, and the past has vizor's verdict",
+  { skip },
+  async () => {
+    await withReplay(async ({ page }) => {
+      assert.ok((await page.getAttribute(".slider", "aria-valuemin")) > ELECTIONS[0].n);
+      for (const election of [...ELECTIONS].reverse()) {
+        await page.keyboard.press("[");
+        await waitForCursor(page, election.n);
+      }
+      await waitForText(page, "#headline", /^No failure is known\. node0 is the leader\./);
+      await page.keyboard.press("]");
+      await assertVerdictOfSecondElection(page);
+    });
+  },
+);
 
-test("an export has the events that are not loaded, and vizor's verdicts",
-  { skip: skip || SKIP_IF_NOT_BUNDLED }, async () => {
+test(
+  "an export has the events that are not loaded, and vizor's verdicts",
+  { skip: skip || SKIP_IF_NOT_BUNDLED },
+  async () => {
     const path = join(ARTIFACTS, "exported-replay.html");
     await withReplay(async ({ page }) => (await exportHtml(page)).saveAs(path));
     const { page, problems } = await newTab(String(pathToFileURL(path)));
@@ -173,7 +201,8 @@ test("an export has the events that are not loaded, and vizor's verdicts",
     await waitForText(page, "vizor-journey", /node0 was cut off[^]*node0 bootstrapped/);
     assert.deepEqual(await problems(), []);
     await page.close();
-  });
+  },
+);
 
 test("a dropped file shows roles and logs, but no verdict", { skip }, async () => {
   await withReplay(async ({ page }) => {
@@ -191,24 +220,44 @@ test("a dropped file shows roles and logs, but no verdict", { skip }, async () =
   });
 });
 
-test("the home view shows the last log entries of a cluster that has long been idle", { skip }, async () => {
-  const vizor = await Vizor.start(["serve", "-assets", UI_DIR]);
-  try {
-    const lines = idleLines(0, 6000, (Date.now() - 5000) * 1000).trimEnd().split("\n");
-    for (let i = 0; i < 6; i += 1) {
-      lines[i] = JSON.stringify({ ...JSON.parse(lines[i]), type: "commit", d: { to: i < 3 ? 1 : 2, t: 1 } });
+test(
+  "the home view shows the last log entries of a cluster that has long been idle",
+  { skip },
+  async () => {
+    const vizor = await Vizor.start(["serve", "-assets", UI_DIR]);
+    try {
+      const lines = idleLines(0, 6000, (Date.now() - 5000) * 1000)
+        .trimEnd()
+        .split("\n");
+      for (let i = 0; i < 6; i += 1) {
+        lines[i] = JSON.stringify({
+          ...JSON.parse(lines[i]),
+          type: "commit",
+          d: { to: i < 3 ? 1 : 2, t: 1 },
+        });
+      }
+      lines[6] = JSON.stringify({
+        ...JSON.parse(lines[6]),
+        type: "role.change",
+        d: { to: "leader" },
+      });
+      await vizor.ingest(lines.join("\n"));
+      await until(
+        "store the events",
+        async () => (await vizor.getJson("/api/status")).journal.next >= 6000,
+      );
+      const { page } = await newTab(vizor.url);
+      await waitForText(page, '[data-closer="overview"]', /last entry/);
+      await until(
+        "draw the thumbnail",
+        async () => (await page.locator(".squares rect").count()) === 6,
+      );
+      await page.close();
+    } finally {
+      await vizor.stop();
     }
-    lines[6] = JSON.stringify({ ...JSON.parse(lines[6]), type: "role.change", d: { to: "leader" } });
-    await vizor.ingest(lines.join("\n"));
-    await until("store the events", async () => (await vizor.getJson("/api/status")).journal.next >= 6000);
-    const { page } = await newTab(vizor.url);
-    await waitForText(page, '[data-closer="overview"]', /last entry/);
-    await until("draw the thumbnail", async () => (await page.locator(".squares rect").count()) === 6);
-    await page.close();
-  } finally {
-    await vizor.stop();
-  }
-});
+  },
+);
 
 test("vizor rejects commands unless it runs with -allow-chaos", { skip }, async () => {
   await withReplay(async ({ page, vizor }) => {
@@ -226,8 +275,21 @@ async function withChaos(run) {
   const directory = await temporaryDirectory();
   const vizor = await Vizor.start(["serve", "-allow-chaos", "-assets", UI_DIR]);
   const [http, raft] = [await freePort(), await freePort()];
-  const args = ["node", "-id", "n0", "-haddr", `127.0.0.1:${http}`, "-raddr", `127.0.0.1:${raft}`,
-    "-vizor", vizor.url.slice(0, -1), "-trace", "full", "-chaos", join(directory.path, "n0")];
+  const args = [
+    "node",
+    "-id",
+    "n0",
+    "-haddr",
+    `127.0.0.1:${http}`,
+    "-raddr",
+    `127.0.0.1:${raft}`,
+    "-vizor",
+    vizor.url.slice(0, -1),
+    "-trace",
+    "full",
+    "-chaos",
+    join(directory.path, "n0"),
+  ];
   const node = spawn(PROGRAM, args, { stdio: "ignore" });
   const tab = await newTab(vizor.url + OVERVIEW);
   try {
@@ -249,7 +311,10 @@ test("the UI can pause, isolate and kill a node", { skip }, async () => {
     await waitForText(page, "vizor-client", /Start vizor with -allow-writes to write keys, or/);
     await press(page, "Pause", "n0");
     await waitForOutput(page, /^\$ graftd chaos pause /);
-    await until("show the node as paused", async () => (await statesOf(page)).join() === "n0 paused");
+    await until(
+      "show the node as paused",
+      async () => (await statesOf(page)).join() === "n0 paused",
+    );
     await press(page, "Resume", "n0");
     await until("show the node as up", async () => (await statesOf(page)).length === 0);
 

@@ -6,9 +6,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { recordedEvents, recordedText, stateAfter } from "../recorded.mjs";
 import { FakeVizor } from "../fake_vizor.mjs";
-import {
-  EMPTY_TIMELINE, renamed, TIMELINES, withDown, withMembers,
-} from "../timelines.mjs";
+import { EMPTY_TIMELINE, renamed, TIMELINES, withDown, withMembers } from "../timelines.mjs";
 import { axeViolations } from "./axe.mjs";
 import { ARTIFACTS } from "./browser.mjs";
 import { newTab } from "./fixtures.mjs";
@@ -17,11 +15,19 @@ import { HOSTILE } from "./hostile.mjs";
 import { setFont, unreadableTexts } from "./readability.mjs";
 
 const { idle, killed, partition, nine, slow_disk } = TIMELINES;
-const LONG = ["etcd-a.eu-central-1.example.com", "etcd-b.eu-central-1.example.com",
-  "etcd-c.eu-central-1.example.com"];
+const LONG = [
+  "etcd-a.eu-central-1.example.com",
+  "etcd-b.eu-central-1.example.com",
+  "etcd-c.eu-central-1.example.com",
+];
 const headline = async (page) => (await page.innerText("#headline")).replace(/\s/g, " ");
-const CHECKS = Array.from({ length: 17 }, (_, at) => ({ name: `rule${at}`, title: `Rule ${at}`,
-  verdict: "holds", count: 3, evidence: [] }));
+const CHECKS = Array.from({ length: 17 }, (_, at) => ({
+  name: `rule${at}`,
+  title: `Rule ${at}`,
+  verdict: "holds",
+  count: 3,
+  evidence: [],
+}));
 
 // Starts a fake vizor that serves `timeline`, opens a tab on it, and calls `run`. Then asserts that
 // the tab had no problems. With `options.events`, vizor also serves the five-node recording.
@@ -48,10 +54,24 @@ async function withTimeline(timeline, run, options = {}) {
   }
 }
 
-const WIDTHS = [[320, 1400], [390, 1400], [768, 1100], [1280, 800], [1440, 900], [1920, 1080]];
+const WIDTHS = [
+  [320, 1400],
+  [390, 1400],
+  [768, 1100],
+  [1280, 800],
+  [1440, 900],
+  [1920, 1080],
+];
 const STATES = {
-  idle, killed, partition, slow_disk, nine, nothing: EMPTY_TIMELINE, five: withMembers(nine, 5),
-  fifteen: withMembers(nine, 15), long: renamed(partition, LONG),
+  idle,
+  killed,
+  partition,
+  slow_disk,
+  nine,
+  nothing: EMPTY_TIMELINE,
+  five: withMembers(nine, 5),
+  fifteen: withMembers(nine, 15),
+  long: renamed(partition, LONG),
   words: renamed(partition, ["alexandria", "constantinople", "samarkand"]),
   degraded: withDown(withMembers(idle, 60), 12, 25),
 };
@@ -64,8 +84,11 @@ test("all text is readable at every width and in every state, even with a wide f
         await page.setViewportSize({ width, height });
         for (const font of ["", "DejaVu Sans"]) {
           await page.evaluate(setFont, font);
-          assert.deepEqual(await page.evaluate(unreadableTexts), [],
-            `${name}, ${width} px, ${font}`);
+          assert.deepEqual(
+            await page.evaluate(unreadableTexts),
+            [],
+            `${name}, ${width} px, ${font}`,
+          );
         }
       }
       await page.screenshot({ path: join(ARTIFACTS, `home-${name}.png`) });
@@ -77,20 +100,24 @@ test("all text is readable at every width and in every state, even with a wide f
 function brokenWords() {
   return [...document.querySelectorAll("#headline .say")].flatMap((box) => {
     const [text] = box.childNodes;
-    return [...(text?.data ?? "").matchAll(/[^\s-]+/g)].filter(({ 0: word, index }) => {
-      const range = document.createRange();
-      range.setStart(text, index);
-      range.setEnd(text, index + word.length);
-      return range.getClientRects().length > 1;
-    }).map(([word]) => word);
+    return [...(text?.data ?? "").matchAll(/[^\s-]+/g)]
+      .filter(({ 0: word, index }) => {
+        const range = document.createRange();
+        range.setStart(text, index);
+        range.setEnd(text, index + word.length);
+        return range.getClientRects().length > 1;
+      })
+      .map(([word]) => word);
   });
 }
 
 test("with dozens of nodes down only a few are named, and no word breaks at any width", async () => {
   await withTimeline(STATES.degraded, async ({ page }) => {
     const leader = await page.getAttribute("#headline", "data-leader");
-    assert.equal(await headline(page),
-      `node12, node13, node14 and 22 others are down. ${leader} is the leader.`);
+    assert.equal(
+      await headline(page),
+      `node12, node13, node14 and 22 others are down. ${leader} is the leader.`,
+    );
     for (const [width, height] of WIDTHS) {
       await page.setViewportSize({ width, height });
       assert.deepEqual(await page.evaluate(brokenWords), [], `${width} px`);
@@ -117,15 +144,26 @@ test("the home view shows a leader change", async () => {
     assert.equal(await headline(page), "All is well. node1 is the leader.");
     assert.equal(await page.getAttribute("#headline", "data-leader"), "node1");
     await waitForText(page, "vizor-closer", /89,000 so far[^]*all 17 invariants hold/);
-    const { now, leaders, incidents: [newest] } = killed;
-    vizor.updateTimeline({ now, leaders,
-      incidents: [{ ...newest, from: idle.now.at, id: "new" }] });
-    await until("show the leader change", async () =>
-      (await headline(page)) === "node0 is down. node2 is the leader.");
+    const {
+      now,
+      leaders,
+      incidents: [newest],
+    } = killed;
+    vizor.updateTimeline({
+      now,
+      leaders,
+      incidents: [{ ...newest, from: idle.now.at, id: "new" }],
+    });
+    await until(
+      "show the leader change",
+      async () => (await headline(page)) === "node0 is down. node2 is the leader.",
+    );
     assert.equal(await page.title(), "node0 is down. node2 is the leader. · graftd vizor");
     await waitForText(page, ".open-incident", /Ongoing[^]*node0 stopped. node2 took over after 36/);
-    await until("announce the change to screen readers", async () =>
-      (await page.textContent("#announcer")) === "node0 is down. node2 is the leader.");
+    await until(
+      "announce the change to screen readers",
+      async () => (await page.textContent("#announcer")) === "node0 is down. node2 is the leader.",
+    );
     assert.equal(await page.getAttribute("#headline", "data-leader"), "node2");
     vizor.updateTimeline({ now: idle.now });
     await waitForText(page, "#headline", /All is well/);
@@ -138,33 +176,47 @@ test("selecting a step shows the cluster at that time, and the user can return t
     await page.click(`[data-open="${older.id}"]`);
     await waitForText(page, ".open-incident h3", /node0 stopped\. node2 took over after 36.ms\./);
     await page.click('[data-row="2"]');
-    await until("show the step", async () =>
-      (await headline(page)) === "node2 became leader in term 3.");
+    await until(
+      "show the step",
+      async () => (await headline(page)) === "node2 became leader in term 3.",
+    );
     assert.match(await page.innerText("#source"), /Viewing 21:25:45\.50\s+Back to now/);
     assert.equal(await page.getAttribute("#headline", "data-leader"), "node2");
     await until("put the step in the URL", () => /row=2/.test(page.url()));
     const { hash } = new URL(page.url());
     const other = await newTab(url + hash);
-    await until("open the link", async () =>
-      (await headline(other.page)) === "node2 became leader in term 3.");
+    await until(
+      "open the link",
+      async () => (await headline(other.page)) === "node2 became leader in term 3.",
+    );
     await other.page.close();
     await page.click("#source button");
-    await until("return to now", async () =>
-      (await headline(page)) === "All is well. node1 is the leader.");
+    await until(
+      "return to now",
+      async () => (await headline(page)) === "All is well. node1 is the leader.",
+    );
     assert.equal(await page.getAttribute(".open-incident", "data-incident"), older.id);
     await page.keyboard.press("]");
-    await until("open the newer incident", async () =>
-      (await page.getAttribute(".open-incident", "data-incident")) === newest.id);
+    await until(
+      "open the newer incident",
+      async () => (await page.getAttribute(".open-incident", "data-incident")) === newest.id,
+    );
     await page.keyboard.press("[");
     await page.keyboard.press("ArrowRight");
-    await until("show the first step", async () =>
-      (await headline(page)) === "node0, the leader, stopped.");
+    await until(
+      "show the first step",
+      async () => (await headline(page)) === "node0, the leader, stopped.",
+    );
     await page.keyboard.press("Space");
-    await until("play", async () =>
-      (await headline(page)) === "node2 requested votes, and node1 agreed.");
+    await until(
+      "play",
+      async () => (await headline(page)) === "node2 requested votes, and node1 agreed.",
+    );
     await page.keyboard.press("Escape");
-    await until("stop playing", async () =>
-      (await headline(page)) === "All is well. node1 is the leader.");
+    await until(
+      "stop playing",
+      async () => (await headline(page)) === "All is well. node1 is the leader.",
+    );
   });
 });
 
@@ -173,12 +225,15 @@ test("an incident is copied as plain text", async () => {
     await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
     await page.click("[data-copy]");
     await until("confirm the copy", async () => (await page.innerText("[data-copy]")) === "Copied");
-    assert.equal(await page.evaluate(() => navigator.clipboard.readText()), [
-      "21:25:45 node0 stopped. node2 took over after 36 ms.",
-      '         Writes waited 0.17 s at most. One client received an "outcome unknown" error.',
-      "         +35 ms   node2 requested votes, and node1 agreed.",
-      "         +36 ms   node2 became leader in term 3. Two of three votes are a quorum.",
-    ].join("\n"));
+    assert.equal(
+      await page.evaluate(() => navigator.clipboard.readText()),
+      [
+        "21:25:45 node0 stopped. node2 took over after 36 ms.",
+        '         Writes waited 0.17 s at most. One client received an "outcome unknown" error.',
+        "         +35 ms   node2 requested votes, and node1 agreed.",
+        "         +36 ms   node2 became leader in term 3. Two of three votes are a quorum.",
+      ].join("\n"),
+    );
   });
 });
 
@@ -186,23 +241,39 @@ test("a link in a step opens its evidence event, and Back returns to the timelin
   const events = recordedEvents();
   const evidence = events.find((one) => one.type === "role.change" && one.d.to === "leader");
   const [incident] = idle.incidents;
-  const steps = incident.steps.map((row) => ({ ...row, at: evidence.at,
-    text: [{ t: "the evidence", ids: [`${evidence.node}/${evidence.inc}/${evidence.seq}`] },
-      " link."] }));
-  const timeline = { ...idle, moments: TIMELINES.recorded.moments,
-    incidents: [{ ...incident, from: evidence.at, to: evidence.at, steps }] };
-  await withTimeline(timeline, async ({ vizor, page }) => {
-    await page.click('.stop a:text-is("the evidence")');
-    await until("go to the event", async () => (await page.locator("#scrub-text").count()) > 0 &&
-      (await page.textContent("#scrub-text")).startsWith(`event ${evidence.n + 1} `));
-    await waitForText(page, "#headline", /^No failure is known\. node0 is the leader\./);
-    assert.equal(await page.getAttribute("body", "data-view"), "events");
-    await page.click('#tabs [data-view="story"]');
-    await until("return to the timeline", async () => page.isVisible(".open-incident"));
-    await until("select the step", async () => (await headline(page)) === "the evidence link.");
-    await page.click('[data-closer="overview"]');
-    await until("show the log", async () => page.isVisible("vizor-grid"));
-  }, { events: true });
+  const steps = incident.steps.map((row) => ({
+    ...row,
+    at: evidence.at,
+    text: [
+      { t: "the evidence", ids: [`${evidence.node}/${evidence.inc}/${evidence.seq}`] },
+      " link.",
+    ],
+  }));
+  const timeline = {
+    ...idle,
+    moments: TIMELINES.recorded.moments,
+    incidents: [{ ...incident, from: evidence.at, to: evidence.at, steps }],
+  };
+  await withTimeline(
+    timeline,
+    async ({ vizor, page }) => {
+      await page.click('.stop a:text-is("the evidence")');
+      await until(
+        "go to the event",
+        async () =>
+          (await page.locator("#scrub-text").count()) > 0 &&
+          (await page.textContent("#scrub-text")).startsWith(`event ${evidence.n + 1} `),
+      );
+      await waitForText(page, "#headline", /^No failure is known\. node0 is the leader\./);
+      assert.equal(await page.getAttribute("body", "data-view"), "events");
+      await page.click('#tabs [data-view="story"]');
+      await until("return to the timeline", async () => page.isVisible(".open-incident"));
+      await until("select the step", async () => (await headline(page)) === "the evidence link.");
+      await page.click('[data-closer="overview"]');
+      await until("show the log", async () => page.isVisible("vizor-grid"));
+    },
+    { events: true },
+  );
 });
 
 test("an old cached state is not shown", async () => {
@@ -218,11 +289,13 @@ test("an old cached state is not shown", async () => {
 
 test("the timeline stays visible without a connection, even in a new tab", async () => {
   await withTimeline(idle, async ({ vizor, url, page }) => {
-    await page.reload();  // The UI caches the timeline when it is unloaded.
+    await page.reload(); // The UI caches the timeline when it is unloaded.
     vizor.unresponsive = true;
     const next = await newTab(url);
-    await until("show the cached timeline", async () =>
-      (await headline(next.page)) === "All is well. node1 is the leader.");
+    await until(
+      "show the cached timeline",
+      async () => (await headline(next.page)) === "All is well. node1 is the leader.",
+    );
     assert.match(await next.page.innerText("#source"), /connecting/);
     await next.page.close();
     await vizor.stop();
@@ -234,41 +307,53 @@ test("the timeline stays visible without a connection, even in a new tab", async
     await vizor.start();
     // An automatic retry may hide the button first, and click() would then wait for it forever.
     await page.dispatchEvent("#retry", "click");
-    await until("reconnect", async () =>
-      (await headline(page)) === "node0 is down. node2 is the leader.");
+    await until(
+      "reconnect",
+      async () => (await headline(page)) === "node0 is down. node2 is the leader.",
+    );
     assert.equal(await page.isHidden("#banner"), true);
   });
 });
 
 test("an empty vizor shows how to attach to a cluster, and updates when events arrive", async () => {
   await withTimeline(EMPTY_TIMELINE, async ({ vizor, page }) => {
-    await until("show the empty state", async () =>
-      (await headline(page)) === "Nothing has happened here yet.");
+    await until(
+      "show the empty state",
+      async () => (await headline(page)) === "Nothing has happened here yet.",
+    );
     assert.match(await page.innerText("vizor-first"), /graftd vizor serve -nodes 127/);
     vizor.updateTimeline(idle);
-    await until("show the timeline", async () =>
-      (await headline(page)) === "All is well. node1 is the leader.");
+    await until(
+      "show the timeline",
+      async () => (await headline(page)) === "All is well. node1 is the leader.",
+    );
     assert.equal(await page.isHidden("vizor-first"), true);
   });
 });
 
 test("a replayed recording is shown in the past tense", async () => {
-  const checks = [{ name: "one-vote", title: "one vote a term", verdict: "holds", count: 8 },
-    { name: "monotonic", title: "terms that never fall", verdict: "unknown", count: 0 }];
-  await withTimeline(slow_disk, async ({ page }) => {
-    assert.equal(await headline(page), "All was well. node1 was the leader.");
-    await waitForText(page, "#source", /^a recording$/);
-    assert.deepEqual(await page.evaluate(unreadableTexts), []);
-    assert.deepEqual(await axeViolations(page), []);
-    assert.doesNotMatch(await page.innerText("#story"), / ago|Ongoing/);
-    await waitForText(page, "vizor-closer", /1 of 2 invariants hold, 1 unknown/);
-    await page.click('[data-row="1"]');
-    await waitForText(page, "#source", /To the end/);
-    await page.click('[data-closer="events"]');
-    await waitForText(page, "#events-summary", /of [1-9]/);
-    await page.click('#tabs [data-view="checks"]');
-    await waitForText(page, "vizor-checks", /one vote a term/);
-  }, { recorded: true, events: true, checks });
+  const checks = [
+    { name: "one-vote", title: "one vote a term", verdict: "holds", count: 8 },
+    { name: "monotonic", title: "terms that never fall", verdict: "unknown", count: 0 },
+  ];
+  await withTimeline(
+    slow_disk,
+    async ({ page }) => {
+      assert.equal(await headline(page), "All was well. node1 was the leader.");
+      await waitForText(page, "#source", /^a recording$/);
+      assert.deepEqual(await page.evaluate(unreadableTexts), []);
+      assert.deepEqual(await axeViolations(page), []);
+      assert.doesNotMatch(await page.innerText("#story"), / ago|Ongoing/);
+      await waitForText(page, "vizor-closer", /1 of 2 invariants hold, 1 unknown/);
+      await page.click('[data-row="1"]');
+      await waitForText(page, "#source", /To the end/);
+      await page.click('[data-closer="events"]');
+      await waitForText(page, "#events-summary", /of [1-9]/);
+      await page.click('#tabs [data-view="checks"]');
+      await waitForText(page, "vizor-checks", /one vote a term/);
+    },
+    { recorded: true, events: true, checks },
+  );
 });
 
 test("only a single recording can be dropped, and closing it returns to the cluster", async () => {
@@ -281,8 +366,10 @@ test("only a single recording can be dropped, and closing it returns to the clus
     await drop(page, ["run.ndjson", recordedText()]);
     await waitForText(page, "#source", /^run\.ndjson$/);
     await page.click(".close");
-    await until("return to the live cluster", async () =>
-      (await headline(page)) === "All is well. node1 is the leader.");
+    await until(
+      "return to the live cluster",
+      async () => (await headline(page)) === "All is well. node1 is the leader.",
+    );
   });
 });
 
@@ -296,16 +383,26 @@ test("a dropped recording is opened in the browser, without vizor", async () => 
 
 test("hostile strings in the timeline are shown as plain text", async () => {
   const [incident] = killed.incidents;
-  const incidents = HOSTILE.slice(0, 60).map((text, at) => ({ ...incident, id: `${text}${at}`,
-    from: incident.from - at, title: [text], impact: [{ t: text, ids: [text] }],
-    steps: [{ ...incident.steps[0], text: [{ t: text, ids: [text], term: 3 }], why: [text] }] }));
-  const timeline = { ...killed, members: HOSTILE.slice(0, 3), incidents,
-    now: { ...killed.now, title: [[HOSTILE[0]], [HOSTILE[1]]], facts: HOSTILE.slice(0, 9) } };
+  const incidents = HOSTILE.slice(0, 60).map((text, at) => ({
+    ...incident,
+    id: `${text}${at}`,
+    from: incident.from - at,
+    title: [text],
+    impact: [{ t: text, ids: [text] }],
+    steps: [{ ...incident.steps[0], text: [{ t: text, ids: [text], term: 3 }], why: [text] }],
+  }));
+  const timeline = {
+    ...killed,
+    members: HOSTILE.slice(0, 3),
+    incidents,
+    now: { ...killed.now, title: [[HOSTILE[0]], [HOSTILE[1]]], facts: HOSTILE.slice(0, 9) },
+  };
   await withTimeline(killed, async ({ vizor, page }) => {
-    const elements = () => page.evaluate(() => [
-      document.querySelectorAll("script, img, iframe, math, base, style, object, animate").length,
-      globalThis.__harmed ?? 0,
-    ]);
+    const elements = () =>
+      page.evaluate(() => [
+        document.querySelectorAll("script, img, iframe, math, base, style, object, animate").length,
+        globalThis.__harmed ?? 0,
+      ]);
     const before = await elements();
     vizor.updateTimeline(timeline);
     await until("list the incidents", async () => (await page.locator(".older").count()) >= 59);

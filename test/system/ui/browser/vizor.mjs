@@ -21,7 +21,8 @@ export const PROGRAM = process.env.GRAFTD ?? join(HERE, "../../../../build/relea
 export const UI_DIR = process.env.GRAFTD_UI ?? join(HERE, "../../../../viz/ui");
 
 /** The skip reason for tests that need the graftd binary, or false if the binary exists. */
-export const SKIP_IF_NOT_BUILT = !existsSync(PROGRAM) &&
+export const SKIP_IF_NOT_BUILT =
+  !existsSync(PROGRAM) &&
   "build/release/graftd does not exist: build it, or set GRAFTD to its path";
 
 /** The skip reason for HTML exports, or false. Only the bundled UI can export itself. */
@@ -51,7 +52,10 @@ export async function freePort() {
 
 function tryToListen(address) {
   const server = createServer().listen(address);
-  return once(server, "listening").then(() => server, () => null);
+  return once(server, "listening").then(
+    () => server,
+    () => null,
+  );
 }
 
 /** Creates a temporary directory and returns {path, remove}. */
@@ -71,15 +75,23 @@ export class Vizor {
   /** Runs `graftd vizor ...args` on `port` (by default a free one) and waits until it responds. */
   static async start(args, { port = 0, timeoutMs = 60_000 } = {}) {
     const actualPort = port || (await freePort());
-    const process = spawn(PROGRAM, ["vizor", ...args, "-addr", `127.0.0.1:${actualPort}`],
-      { stdio: ["ignore", "ignore", "pipe"] });
+    const process = spawn(PROGRAM, ["vizor", ...args, "-addr", `127.0.0.1:${actualPort}`], {
+      stdio: ["ignore", "ignore", "pipe"],
+    });
     let stderr = "";
     process.stderr.on("data", (text) => (stderr = (stderr + text).slice(-4000)));
     const vizor = new Vizor(actualPort, process);
-    await until("respond", async () => {
-      if (process.exitCode !== null) throw new Error(`vizor exited: ${stderr}`);
-      return fetch(`${vizor.url}livez`).then((response) => response.ok, () => false);
-    }, timeoutMs);
+    await until(
+      "respond",
+      async () => {
+        if (process.exitCode !== null) throw new Error(`vizor exited: ${stderr}`);
+        return fetch(`${vizor.url}livez`).then(
+          (response) => response.ok,
+          () => false,
+        );
+      },
+      timeoutMs,
+    );
     return vizor;
   }
 
@@ -163,7 +175,10 @@ async function runSimulatorWithOrderedEvents(path) {
 // The fault injector's clock is independent of the nodes' clocks. If it is ahead, its last kill can
 // be ordered after the restart, and the recording then ends without a leader.
 function endsAfterItsFaults(ndjson) {
-  const events = ndjson.trimEnd().split("\n").map((line) => JSON.parse(line));
+  const events = ndjson
+    .trimEnd()
+    .split("\n")
+    .map((line) => JSON.parse(line));
   const lastTime = (type) => events.findLast((event) => event.type === type)?.hlc[0] ?? 0;
   return lastTime("msg.send") > lastTime("fault.end");
 }
@@ -171,7 +186,9 @@ function endsAfterItsFaults(ndjson) {
 /** Returns the NDJSON `lines` with every incarnation number increased by one. */
 export function nextIncarnation(lines) {
   const increment = (_, before, inc) => before + String(Number(inc) + 1);
-  return lines.replace(/("inc":)(\d+)/g, increment).replace(/("cause":"[^"/]+\/)(\d+)/g, increment)
+  return lines
+    .replace(/("inc":)(\d+)/g, increment)
+    .replace(/("cause":"[^"/]+\/)(\d+)/g, increment)
     .replace(/("id":"[^".]+\.)(\d+)/g, increment);
 }
 
@@ -181,13 +198,15 @@ export function nextIncarnation(lines) {
  */
 export function idleLines(from, count, begin) {
   return Array.from({ length: count }, (_, i) =>
-    idleLine(from + i, begin + (from + i) * INTERVAL_US))
-    .join("");
+    idleLine(from + i, begin + (from + i) * INTERVAL_US),
+  ).join("");
 }
 
 function idleLine(at, us) {
   const node = NODES[at % NODES.length];
   const seq = Math.floor(at / NODES.length) + 1;
-  return `{"v":1,"run":"idle","node":"${node}","inc":1,"seq":${seq},"hlc":[${us},0],"wall":${us},` +
-    `"type":"quorum.check","term":1,"mod":"raft","lvl":"debug","d":{"ok":true}}\n`;
+  return (
+    `{"v":1,"run":"idle","node":"${node}","inc":1,"seq":${seq},"hlc":[${us},0],"wall":${us},` +
+    `"type":"quorum.check","term":1,"mod":"raft","lvl":"debug","d":{"ok":true}}\n`
+  );
 }

@@ -17,12 +17,17 @@ const ELECTED = "cluster S1 S2 S3\ntimeout S1\nstabilize\n";
 
 // Starts a course site, whose first page has the guide's frame. Returns {url, requests}.
 async function startSite(t, headers = {}) {
-  const guide = await readFile(new URL("../../../../docs/guides/raft-lessons.md", import.meta.url), "utf8");
+  const guide = await readFile(
+    new URL("../../../../docs/guides/raft-lessons.md", import.meta.url),
+    "utf8",
+  );
   const requests = [];
   const server = createServer(({ url }, response) => {
     requests.push(url);
     response.writeHead(200, { "content-type": "text/html", ...headers });
-    response.end(url === "/" ? `<link rel="icon" href="data:,">${/<iframe.*/.exec(guide)[0]}` : FILE);
+    response.end(
+      url === "/" ? `<link rel="icon" href="data:,">${/<iframe.*/.exec(guide)[0]}` : FILE,
+    );
   }).listen(0, "127.0.0.1");
   await once(server, "listening");
   t.after(() => {
@@ -93,10 +98,15 @@ test("a frame with only allow-scripts can type, save and open", async (t) => {
   await paste(frame, script);
   await waitForText(frame, "#position", /^Step 1 of 2$/);
 
-  await frame.evaluate(() => { document.execCommand = () => false; });
+  await frame.evaluate(() => {
+    document.execCommand = () => false;
+  });
   await button(frame, "Copy link").click();
   await waitForText(frame, "dialog[open]", /may not use the clipboard/);
-  assert.match(await frame.getByLabel("text to copy").inputValue(), /graftd-lessons\.html#script=Title/);
+  assert.match(
+    await frame.getByLabel("text to copy").inputValue(),
+    /graftd-lessons\.html#script=Title/,
+  );
 });
 
 test("Save shows its text in a sandbox that is no frame", async (t) => {
@@ -107,12 +117,14 @@ test("Save shows its text in a sandbox that is no frame", async (t) => {
 });
 
 test("the page says why it cannot start, and the guide's policy lets it", async (t) => {
-  const inline = "default-src 'none'; img-src data:; style-src 'unsafe-inline'; script-src 'unsafe-inline'";
+  const inline =
+    "default-src 'none'; img-src data:; style-src 'unsafe-inline'; script-src 'unsafe-inline'";
   for (const [policy, text] of [
     ["script-src 'self'", /JavaScript is blocked here/],
     [inline, /cannot start.*The cause: .*worker/is],
     [`${inline}; worker-src blob:`, /cannot start.*The cause: .*WebAssembly/s],
-    [`${inline} 'wasm-unsafe-eval'; worker-src blob:`, /Step 1 of/]]) {
+    [`${inline} 'wasm-unsafe-eval'; worker-src blob:`, /Step 1 of/],
+  ]) {
     const { url } = await startSite(t, { "content-security-policy": policy });
     await waitForText(await openAnyway(t, `${url}raft.html`), "main", text);
   }
@@ -122,14 +134,27 @@ test("the policy stops code and requests, in the page and in a worker", async (t
   const site = await startSite(t);
   const page = await openAnyway(t, (await startLessons(t)).url);
   const outcomes = await page.evaluate(async (url) => {
-    const script = Object.assign(document.createElement("script"), { textContent: "globalThis.hasRun = true" });
+    const script = Object.assign(document.createElement("script"), {
+      textContent: "globalThis.hasRun = true",
+    });
     document.body.append(script);
     const image = Object.assign(new Image(), { src: `${url}image` });
     const request = `fetch("${url}worker", { mode: "no-cors" }).then(() => "sent", () => "blocked").then(postMessage)`;
     const worker = new Worker(URL.createObjectURL(new Blob([request])));
-    return Promise.all([globalThis.hasRun ? "ran" : "blocked", image.decode().then(() => "sent", () => "blocked"),
-      fetch(`${url}page`, { mode: "no-cors" }).then(() => "sent", () => "blocked"),
-      new Promise((resolve) => { worker.onmessage = ({ data }) => resolve(data); })]);
+    return Promise.all([
+      globalThis.hasRun ? "ran" : "blocked",
+      image.decode().then(
+        () => "sent",
+        () => "blocked",
+      ),
+      fetch(`${url}page`, { mode: "no-cors" }).then(
+        () => "sent",
+        () => "blocked",
+      ),
+      new Promise((resolve) => {
+        worker.onmessage = ({ data }) => resolve(data);
+      }),
+    ]);
   }, site.url);
   assert.deepEqual(outcomes, Array(4).fill("blocked"));
   assert.deepEqual(site.requests, []);
@@ -141,11 +166,18 @@ test("a harmful script gets an error with its line, and the page recovers", asyn
     [`${ELECTED}\nfly S1\n`, /^Line 5, .*there is no command "fly"/],
     ["members a\nlog a 1 5\ntimeout a\n", /^Line 3, .*a server has stopped.*broken invariant/],
     [`${ELECTED}wait S2 1000000000000\n`, /^Line 4, .*longer than 5 s/],
-    [`${ELECTED}put S1 x=${"v".repeat(200_000)}\nstabilize\n${"local_get S1 x\n".repeat(2000)}`,
-      /^Line \d{3}, .*128 MiB of memory/],
+    [
+      `${ELECTED}put S1 x=${"v".repeat(200_000)}\nstabilize\n${"local_get S1 x\n".repeat(2000)}`,
+      /^Line \d{3}, .*128 MiB of memory/,
+    ],
     [`${ELECTED}put S1 x=1\n${"duplicate *>*\n".repeat(13)}`, /^Line 17, .*exceed 4 MiB/],
-    [`cluster a\n${"#".repeat(3 << 20)}`, /more than 256 KiB/]]) {
-    await page.setInputFiles("#file", { name: "a.scenario", mimeType: "text/plain", buffer: Buffer.from(script) });
+    [`cluster a\n${"#".repeat(3 << 20)}`, /more than 256 KiB/],
+  ]) {
+    await page.setInputFiles("#file", {
+      name: "a.scenario",
+      mimeType: "text/plain",
+      buffer: Buffer.from(script),
+    });
     await waitForText(page, "#error", error);
     await page.selectOption("#course", { index: 1 });
     await page.waitForSelector("#error:empty", { state: "attached" });
@@ -155,14 +187,18 @@ test("a harmful script gets an error with its line, and the page recovers", asyn
 
 test("the file is small, and shows its first lesson soon", async (t) => {
   const page = await open(t, (await startLessons(t)).url);
-  await page.addInitScript(() => new MutationObserver(() => {
-    if (document.querySelector(".ring-node")) globalThis.shownMs ??= performance.now();
-  }).observe(document, { subtree: true, childList: true }));
+  await page.addInitScript(() =>
+    new MutationObserver(() => {
+      if (document.querySelector(".ring-node")) globalThis.shownMs ??= performance.now();
+    }).observe(document, { subtree: true, childList: true }),
+  );
   const times = [];
   for (let i = 0; i < 5; i += 1) {
     await page.reload();
     times.push(await (await page.waitForFunction(() => globalThis.shownMs)).jsonValue());
   }
-  console.log(`# ${FILE.length} bytes; the first lesson: ${percentiles(times).text}; the aim is 1 s`);
+  console.log(
+    `# ${FILE.length} bytes; the first lesson: ${percentiles(times).text}; the aim is 1 s`,
+  );
   assert.ok(FILE.length < 1_500_000);
 });

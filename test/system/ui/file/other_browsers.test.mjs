@@ -12,8 +12,16 @@ import { freePort } from "../browser/vizor.mjs";
 
 const PAGE = pathToFileURL(process.env.GRAFTD_LESSONS).href;
 const BROWSERS = [
-  { name: "Firefox", command: ["geckodriver"], options: { "moz:firefoxOptions": { args: ["-headless"] } } },
-  { name: "WebKit", command: ["xvfb-run", "-a", "-s", "-screen 0 1400x900x24", "WebKitWebDriver"], options: {} },
+  {
+    name: "Firefox",
+    command: ["geckodriver"],
+    options: { "moz:firefoxOptions": { args: ["-headless"] } },
+  },
+  {
+    name: "WebKit",
+    command: ["xvfb-run", "-a", "-s", "-screen 0 1400x900x24", "WebKitWebDriver"],
+    options: {},
+  },
 ];
 
 // Returns a function that sends a WebDriver command of a new session, and returns its value.
@@ -22,8 +30,11 @@ async function startSession(t, { command: [program, ...args], options }) {
   const driver = spawn(program, [...args, `--port=${port}`], { stdio: "ignore", detached: true });
   let session = "";
   async function send(path, body, method = body ? "POST" : "GET") {
-    const response = await fetch(`http://127.0.0.1:${port}${session}${path}`,
-      { method, headers: { "content-type": "application/json" }, body: JSON.stringify(body) });
+    const response = await fetch(`http://127.0.0.1:${port}${session}${path}`, {
+      method,
+      headers: { "content-type": "application/json" },
+      body: JSON.stringify(body),
+    });
     const { value } = await response.json();
     assert.ok(response.ok, `${path} ${JSON.stringify(body)}: ${value?.error} ${value?.message}`);
     return value;
@@ -37,10 +48,13 @@ async function startSession(t, { command: [program, ...args], options }) {
 }
 
 for (const browser of BROWSERS) {
-  const skip = spawnSync("which", [browser.command.at(-1)]).status !== 0 && `${browser.command.at(-1)} is missing`;
+  const skip =
+    spawnSync("which", [browser.command.at(-1)]).status !== 0 &&
+    `${browser.command.at(-1)} is missing`;
   test(`a lesson and an exercise in ${browser.name}`, { skip }, async (t) => {
     const send = await startSession(t, browser);
-    const find = async (value) => Object.values(await send("/element", { using: "xpath", value }))[0];
+    const find = async (value) =>
+      Object.values(await send("/element", { using: "xpath", value }))[0];
     const click = async (path) => send(`/element/${await find(path)}/click`, {});
     const press = (name) => click(`//button[normalize-space()="${name}" and not(@disabled)]`);
     const see = (text) => find(`//main[contains(., "${text}")]`);
@@ -48,16 +62,26 @@ for (const browser of BROWSERS) {
     await send("/url", { url: `${PAGE}#lesson=election` });
     await see("Step 1 of 5");
     for (let step = 2; step <= 5; step += 1) {
-      await click('//*[@class="predict"]//button[not(@disabled)] | //button[.="Next" and not(@disabled)]');
+      await click(
+        '//*[@class="predict"]//button[not(@disabled)] | //button[.="Next" and not(@disabled)]',
+      );
       await see(`Step ${step} of 5`);
     }
     await find('//*[@data-role="leader"]');
     await mkdir(ARTIFACTS, { recursive: true });
-    await writeFile(join(ARTIFACTS, `lessons-${browser.name}.png`), await send("/screenshot"), "base64");
+    await writeFile(
+      join(ARTIFACTS, `lessons-${browser.name}.png`),
+      await send("/screenshot"),
+      "base64",
+    );
 
     await send("/url", { url: `${PAGE}#lesson=two-leaders` });
     await see("Step 1 of");
-    const moves = [["S1", "Cut off"], ["S2", "Fire election timer"], ...Array(4).fill([null, "Deliver all"])];
+    const moves = [
+      ["S1", "Cut off"],
+      ["S2", "Fire election timer"],
+      ...Array(4).fill([null, "Deliver all"]),
+    ];
     for (const [i, [server, action]] of moves.entries()) {
       if (server) await click(`//*[@data-node="${server}"]`);
       await press(action);

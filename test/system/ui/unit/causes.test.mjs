@@ -6,8 +6,11 @@ import { findEvent, Heartbeats } from "../../../../viz/ui/core/causes.js";
 import { event, journalOf } from "./support.mjs";
 
 test("an event is found by its ID in any incarnation of its node", () => {
-  const journal = journalOf(event(0), event(1, { inc: 1_795_828_361, seq: 1 }),
-    event(2, { inc: 1_795_893_897, seq: 1 }));
+  const journal = journalOf(
+    event(0),
+    event(1, { inc: 1_795_828_361, seq: 1 }),
+    event(2, { inc: 1_795_893_897, seq: 1 }),
+  );
   assert.equal(findEvent(journal, "n1/1/1"), 0);
   assert.equal(findEvent(journal, "n1/1795828361/1"), 1);
   assert.equal(findEvent(journal, "n1/1795893897/1"), 2);
@@ -26,8 +29,10 @@ test("a heartbeat, its reply and the progress that the reply causes are routine"
     event(4, { seq: 8, type: "progress", cause: "n1/1/7" }),
     event(5, { seq: 9, type: "progress", cause: "n1/1/6" }),
   ];
-  assert.deepEqual(events.map((one) => heartbeats.isRoutine(one)),
-    [true, true, true, true, true, false]);
+  assert.deepEqual(
+    events.map((one) => heartbeats.isRoutine(one)),
+    [true, true, true, true, true, false],
+  );
 });
 
 test("a reply to entries and a rejection are not routine", () => {

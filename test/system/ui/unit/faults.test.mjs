@@ -10,23 +10,42 @@ import { event } from "./support.mjs";
 
 test("only vizor's verdict makes a node down or a fault active, and no event does", () => {
   const model = new ClusterModel(new EntryTree());
-  [event(0, { type: "role.change", d: { to: "leader" } }),
+  [
+    event(0, { type: "role.change", d: { to: "leader" } }),
     event(1, { node: "chaos", type: "fault.begin", d: { kind: "kill", params: { node: "n1" } } }),
     event(2, { type: "node.stop" }),
-    event(60e6, { node: "constructor", type: "peer.conn", d: { peer: "n1", error_code: "refused" } }),
+    event(60e6, {
+      node: "constructor",
+      type: "peer.conn",
+      d: { peer: "n1", error_code: "refused" },
+    }),
   ].forEach((one) => model.apply(one));
-  const summarize = ({ nodes, leader, faults, verdict }) =>
-    [Object.values(nodes).map(({ state }) => state), leader, faults, verdict.text];
+  const summarize = ({ nodes, leader, faults, verdict }) => [
+    Object.values(nodes).map(({ state }) => state),
+    leader,
+    faults,
+    verdict.text,
+  ];
   assert.deepEqual(summarize(stateOf(model, null)), [["", ""], "n1", [], ""]);
   const faults = [{ id: "k", kind: "kill", nodes: ["n1"] }];
   const moment = { level: "bad", title: ["n1 is down."], states: { n1: "down" }, faults };
-  assert.deepEqual(summarize(stateOf(model, null, moment)),
-    [["down", ""], null, faults, "n1 is down."]);
+  assert.deepEqual(summarize(stateOf(model, null, moment)), [
+    ["down", ""],
+    null,
+    faults,
+    "n1 is down.",
+  ]);
 });
 
 test("the faults of a split share a label, unlike a link that one side has cut", () => {
-  const cuts = (...links) => links.map(([node, peer]) =>
-    ({ id: "1", kind: "partition", nodes: [node], peer, text: `${node} from ${peer}` }));
+  const cuts = (...links) =>
+    links.map(([node, peer]) => ({
+      id: "1",
+      kind: "partition",
+      nodes: [node],
+      peer,
+      text: `${node} from ${peer}`,
+    }));
   assert.deepEqual(faultLabels(cuts("ab", "ac", "ba", "ca")), ["split: a | b, c"]);
   assert.deepEqual(faultLabels(cuts("ab", "ac", "ca")), ["split: a | b, c"], "b was killed");
   assert.deepEqual(faultLabels(cuts("ab", "ac")), ["a from b", "a from c"]);

@@ -10,8 +10,12 @@ const EVENTS = [
   event(1, { node: "n2", type: "role.change", term: 3, mod: "raft", text: "LEADS term 3" }),
   event(2, { node: "n2", type: "msg.send", term: 3, d: { kind: "AppendEntries", last: 15 } }),
   event(3, { node: "n3", type: "log", term: 0, mod: "http", lvl: "warn", text: "slow: k1 \u00dc" }),
-  event(4, { node: "n 4,x", type: "log.append", term: 12,
-    d: { first: 7, entries: [{ key: "k1" }, { key: "a b" }] } }),
+  event(4, {
+    node: "n 4,x",
+    type: "log.append",
+    term: 12,
+    d: { first: 7, entries: [{ key: "k1" }, { key: "a b" }] },
+  }),
 ];
 
 /** Returns a predicate on the journal's ordinals. */

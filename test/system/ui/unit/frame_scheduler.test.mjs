@@ -7,8 +7,15 @@ import { createRoundRobin, FrameScheduler } from "../../../../viz/ui/core/frame_
 // Returns a FrameScheduler in a fake browser. The test advances the clock and runs the queued
 // frame, paint and timer callbacks.
 function fakeBrowser() {
-  const env = { time: 1000, drawn: 0, cost: 0, isUrgent: false, frames: [], paints: [],
-    timers: [] };
+  const env = {
+    time: 1000,
+    drawn: 0,
+    cost: 0,
+    isUrgent: false,
+    frames: [],
+    paints: [],
+    timers: [],
+  };
   env.scheduler = new FrameScheduler({
     draw: () => {
       env.drawn += 1;
@@ -67,7 +74,10 @@ test("a request after the delay is not postponed, and the delay is capped", () =
   assert.equal(env.frames.length, 1);
   env.frame(5000);
   env.scheduler.request();
-  assert.deepEqual(env.timers.map(({ ms }) => ms), [200]);
+  assert.deepEqual(
+    env.timers.map(({ ms }) => ms),
+    [200],
+  );
 });
 
 test("an urgent request skips the delay", () => {

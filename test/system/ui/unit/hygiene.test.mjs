@@ -22,13 +22,28 @@ const FILES = filesOf(UI_DIR).map((path) => ({
   text: readFileSync(path, "utf8"),
 }));
 const SCRIPTS = FILES.filter((file) => file.name.endsWith(".js"));
-const INDEX = FILES.filter((file) => file.name.endsWith(".html")).map((file) => file.text).join("");
-const STYLE = FILES.filter((file) => file.name.endsWith(".css")).map((file) => file.text).join("");
+const INDEX = FILES.filter((file) => file.name.endsWith(".html"))
+  .map((file) => file.text)
+  .join("");
+const STYLE = FILES.filter((file) => file.name.endsWith(".css"))
+  .map((file) => file.text)
+  .join("");
 
 const BANNED = [
-  /innerHTML/, /outerHTML/, /insertAdjacentHTML/, /document\.write/, /\beval\b/, /new Function/,
-  /setAttribute\(\s*["'`]on/, /setAttribute\(\s*["'`]style/, /srcdoc/, /createContextualFragment/,
-  /DOMParser/, /javascript:/, /setTimeout\(\s*["'`]/, /import\(/,
+  /innerHTML/,
+  /outerHTML/,
+  /insertAdjacentHTML/,
+  /document\.write/,
+  /\beval\b/,
+  /new Function/,
+  /setAttribute\(\s*["'`]on/,
+  /setAttribute\(\s*["'`]style/,
+  /srcdoc/,
+  /createContextualFragment/,
+  /DOMParser/,
+  /javascript:/,
+  /setTimeout\(\s*["'`]/,
+  /import\(/,
 ];
 
 test("no script turns text into markup or code", () => {
@@ -55,7 +70,11 @@ test("the document has no inline script, style or handler", () => {
 test("nothing is loaded from another origin", () => {
   for (const { name, text } of FILES) {
     const urls = text.match(/https?:\/\/[^\s"'`)]+/g) ?? [];
-    assert.deepEqual(urls.filter((one) => !one.startsWith("http://www.w3.org/")), [], name);
+    assert.deepEqual(
+      urls.filter((one) => !one.startsWith("http://www.w3.org/")),
+      [],
+      name,
+    );
     assert.doesNotMatch(text, /@import(?! "\w[\w/.]*")|url\((?!#)/, name);
   }
 });
@@ -79,10 +98,19 @@ function importedBy(name, found = new Set()) {
 }
 
 test("every module is used", () => {
-  const roots = ["app.js", "lessons.js", "lessons/file/main.js", "lessons/file/worker.js",
-    "core/types.js", "lessons/types.js"];
+  const roots = [
+    "app.js",
+    "lessons.js",
+    "lessons/file/main.js",
+    "lessons/file/worker.js",
+    "core/types.js",
+    "lessons/types.js",
+  ];
   const used = new Set(roots.flatMap((name) => [name, ...importedBy(name)]));
-  assert.deepEqual(SCRIPTS.map((file) => file.name).filter((name) => !used.has(name)), []);
+  assert.deepEqual(
+    SCRIPTS.map((file) => file.name).filter((name) => !used.has(name)),
+    [],
+  );
 });
 
 test("lines have at most 100 columns, and no file marks unfinished work", () => {
@@ -100,10 +128,15 @@ test("no file contains emoji, which need a font that may be missing", () => {
 });
 
 test("the console and the advanced views share no class that one of them styles everywhere", () => {
-  const sheets = ["console.css", "advanced.css"].map((name) => FILES.find((file) => file.name === name).text);
+  const sheets = ["console.css", "advanced.css"].map(
+    (name) => FILES.find((file) => file.name === name).text,
+  );
   for (const [own, other] of [sheets, [...sheets].reverse()]) {
     const unscoped = [...own.matchAll(/(?:^|\})\s*\.([\w-]+)(?= \{|,)/gm)].map(([, name]) => name);
-    assert.deepEqual(unscoped.filter((name) => new RegExp(`\\.${name}(?![\\w-])`).test(other)), []);
+    assert.deepEqual(
+      unscoped.filter((name) => new RegExp(`\\.${name}(?![\\w-])`).test(other)),
+      [],
+    );
   }
 });
 
@@ -134,8 +167,10 @@ test("text has a contrast of at least 4.5 on every background, in both themes", 
     for (const background of ["page", "card", "panel", "chosen"]) {
       [0, 1].forEach((theme) => {
         const ratio = contrast(token(foreground)[theme], token(background)[theme]);
-        assert.ok(ratio >= 4.5,
-          `${foreground} on ${background}, theme ${theme}: ${ratio.toFixed(2)}`);
+        assert.ok(
+          ratio >= 4.5,
+          `${foreground} on ${background}, theme ${theme}: ${ratio.toFixed(2)}`,
+        );
       });
     }
   }
@@ -156,26 +191,46 @@ test("term numbers have a contrast of at least 5: black on six colors, white on 
 // Linear RGB matrices that simulate the absence of one cone type (Machado, Oliveira and Fernandes
 // 2009).
 const VISIONS = {
-  normal: [[1, 0, 0], [0, 1, 0], [0, 0, 1]],
-  protan: [[0.152286, 1.052583, -0.204868], [0.114503, 0.786281, 0.099216],
-    [-0.003882, -0.048116, 1.051998]],
-  deutan: [[0.367322, 0.860646, -0.227968], [0.280085, 0.672501, 0.047413],
-    [-0.01182, 0.04294, 0.968881]],
-  tritan: [[1.255528, -0.076749, -0.178779], [-0.078411, 0.930809, 0.147602],
-    [0.004733, 0.691367, 0.3039]],
+  normal: [
+    [1, 0, 0],
+    [0, 1, 0],
+    [0, 0, 1],
+  ],
+  protan: [
+    [0.152286, 1.052583, -0.204868],
+    [0.114503, 0.786281, 0.099216],
+    [-0.003882, -0.048116, 1.051998],
+  ],
+  deutan: [
+    [0.367322, 0.860646, -0.227968],
+    [0.280085, 0.672501, 0.047413],
+    [-0.01182, 0.04294, 0.968881],
+  ],
+  tritan: [
+    [1.255528, -0.076749, -0.178779],
+    [-0.078411, 0.930809, 0.147602],
+    [0.004733, 0.691367, 0.3039],
+  ],
 };
 // OKLab (Ottosson 2020): linear RGB to cone responses, and their cube roots to L, a and b.
-const CONES = [[0.4122214708, 0.5363325363, 0.0514459929],
-  [0.2119034982, 0.6806995451, 0.1073969566], [0.0883024619, 0.2817188376, 0.6299787005]];
-const OKLAB = [[0.2104542553, 0.793617785, -0.0040720468],
-  [1.9779984951, -2.428592205, 0.4505937099], [0.0259040371, 0.7827717662, -0.808675766]];
+const CONES = [
+  [0.4122214708, 0.5363325363, 0.0514459929],
+  [0.2119034982, 0.6806995451, 0.1073969566],
+  [0.0883024619, 0.2817188376, 0.6299787005],
+];
+const OKLAB = [
+  [0.2104542553, 0.793617785, -0.0040720468],
+  [1.9779984951, -2.428592205, 0.4505937099],
+  [0.0259040371, 0.7827717662, -0.808675766],
+];
 
 function multiply(matrix, vector) {
   return matrix.map((row) => row.reduce((sum, part, at) => sum + part * vector[at], 0));
 }
 
 function oklab(hex, vision) {
-  const light = [1, 3, 5].map((at) => parseInt(hex.slice(at, at + 2), 16) / 255)
+  const light = [1, 3, 5]
+    .map((at) => parseInt(hex.slice(at, at + 2), 16) / 255)
     .map((c) => (c <= 0.04045 ? c / 12.92 : ((c + 0.055) / 1.055) ** 2.4));
   const simulatedRgb = multiply(VISIONS[vision], light).map((c) => Math.min(Math.max(c, 0), 1));
   return multiply(OKLAB, multiply(CONES, simulatedRgb).map(Math.cbrt));
@@ -193,8 +248,11 @@ test("U12: the colors of adjacent terms differ by at least 10 for four types of 
     });
     return [vision, Math.min(...distance)];
   });
-  console.log(`# U12: adjacent terms differ by at least ${minima.map(([vision, distance]) =>
-    `${distance.toFixed(1)} (${vision})`).join(", ")}; the goal is 10`);
+  console.log(
+    `# U12: adjacent terms differ by at least ${minima
+      .map(([vision, distance]) => `${distance.toFixed(1)} (${vision})`)
+      .join(", ")}; the goal is 10`,
+  );
   for (const [vision, distance] of minima) assert.ok(distance >= 10, `${vision}: ${distance}`);
 });
 

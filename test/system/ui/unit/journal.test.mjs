@@ -38,8 +38,13 @@ test("earlier events can be inserted before existing ones", () => {
 test("the nearest event with a flag is found across folds and unloaded ranges", () => {
   const far = 5000;
   const leads = { type: "role.change", d: { to: "leader" } };
-  const journal = journalOf(event(3, leads), event(99), event(100), event(far),
-    event(far + 1, leads));
+  const journal = journalOf(
+    event(3, leads),
+    event(99),
+    event(100),
+    event(far),
+    event(far + 1, leads),
+  );
   journal.putFold({ from: 101, to: far, counts: {} });
   const steps = (n, step, flags) => {
     const found = [];
@@ -75,7 +80,10 @@ test("a fold is one row that stands for its whole range of ordinals", () => {
   journal.put(event(100), false);
   const rows = new Rows();
   rows.refilter(journal, ALL);
-  assert.deepEqual(rows.list.map(({ n }) => n), [0, 1, 100]);
+  assert.deepEqual(
+    rows.list.map(({ n }) => n),
+    [0, 1, 100],
+  );
   assert.ok(journal.row(1).flags & FOLD);
   assert.equal(journal.count, 2);
 });

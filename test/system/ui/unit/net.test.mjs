@@ -6,13 +6,27 @@ import { Connection } from "../../../../viz/ui/core/net.js";
 
 // Returns a Connection with fake sockets, timers and clock, and records its callbacks.
 function fakeNetwork() {
-  const env = { sockets: [], messages: [], phases: [], timers: [], unreadable: 0, last: -1,
-    run: "" };
+  const env = {
+    sockets: [],
+    messages: [],
+    phases: [],
+    timers: [],
+    unreadable: 0,
+    last: -1,
+    run: "",
+  };
   env.time = 0;
   env.connection = new Connection({
     open: () => {
-      const socket = { sent: [], closed: false, send: (text) => socket.sent.push(JSON.parse(text)),
-        close: () => { socket.closed = true; socket.onclose(); } };
+      const socket = {
+        sent: [],
+        closed: false,
+        send: (text) => socket.sent.push(JSON.parse(text)),
+        close: () => {
+          socket.closed = true;
+          socket.onclose();
+        },
+      };
       env.sockets.push(socket);
       return socket;
     },

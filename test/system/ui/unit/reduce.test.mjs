@@ -107,8 +107,13 @@ test("fetched events from the middle of a fold split it in two", () => {
   const client = connectedClient();
   reduce(client, { type: "skip", from: 20, to: 90, counts: {}, keyframe: state() });
   addHistory(client, range(40, 50));
-  assert.deepEqual([...client.journal.folds.values()].map(({ from, to }) => [from, to]),
-    [[20, 40], [50, 90]]);
+  assert.deepEqual(
+    [...client.journal.folds.values()].map(({ from, to }) => [from, to]),
+    [
+      [20, 40],
+      [50, 90],
+    ],
+  );
 });
 
 test("malformed messages are tolerated", () => {
@@ -157,10 +162,24 @@ test("a removed server disappears from the model, even if it still reports", () 
 test("a new client combines the keyframe with the latest verdict until vizor sends a state", async () => {
   const { Store } = await import("../../../../viz/ui/core/store.js");
   const store = new Store({ momentAt: () => ({ title: ["n2 is down."], states: { n2: "down" } }) });
-  const node = { role: "follower", term: 3, commit: 9, applied: 9, last: 9, leader: "n1",
-    vote: null, inc: 1, last_seen: 5 };
-  const keyframe = { leader: "n1", term: 3, commit: 9, nodes: { n1: { ...node, role: "leader" },
-    n2: node }, faults: [] };
+  const node = {
+    role: "follower",
+    term: 3,
+    commit: 9,
+    applied: 9,
+    last: 9,
+    leader: "n1",
+    vote: null,
+    inc: 1,
+    last_seen: 5,
+  };
+  const keyframe = {
+    leader: "n1",
+    term: 3,
+    commit: 9,
+    nodes: { n1: { ...node, role: "leader" }, n2: node },
+    faults: [],
+  };
   store.receive({ type: "welcome", run: "a", first: 0, next: 0, from: 0, keyframe }, 1);
   assert.equal(store.shownState.verdict.text, "n2 is down.");
   assert.deepEqual([store.shownState.leader, store.shownState.nodes.n2.state], ["n1", "down"]);
@@ -171,9 +190,24 @@ test("a new client combines the keyframe with the latest verdict until vizor sen
 
 test("a sampled leader has what later samples of its own term show as committed", () => {
   const model = new ClusterModel(new EntryTree());
-  for (const [node, term, commit] of [["leader", 2, 7], ["follower", 2, 8], ["newer", 3, 9]]) {
-    model.apply({ n: commit, at: 1, seq: 1, node, term, type: "node.stat", excerpt: true, d: { commit, last: commit } });
+  for (const [node, term, commit] of [
+    ["leader", 2, 7],
+    ["follower", 2, 8],
+    ["newer", 3, 9],
+  ]) {
+    model.apply({
+      n: commit,
+      at: 1,
+      seq: 1,
+      node,
+      term,
+      type: "node.stat",
+      excerpt: true,
+      d: { commit, last: commit },
+    });
   }
-  const { sampled, commit, last } = model.nodes.get("leader").withCommitsOf([...model.nodes.values()]);
+  const { sampled, commit, last } = model.nodes
+    .get("leader")
+    .withCommitsOf([...model.nodes.values()]);
   assert.deepEqual([sampled, commit, last], [true, 8, 8]);
 });

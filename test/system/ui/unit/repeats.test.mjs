@@ -25,8 +25,12 @@ function lost(n, to, more = {}) {
   const id = `n1.1.${n}`;
   return [
     event(n, { type: "msg.send", d: { id, to, kind: "AppendEntries", hb: true } }),
-    event(n + 1, { type: "msg.drop", text: `n1 loses a message to ${to}: loss`, ...more,
-      d: { id, from: "n1", to, why: "loss" } }),
+    event(n + 1, {
+      type: "msg.drop",
+      text: `n1 loses a message to ${to}: loss`,
+      ...more,
+      d: { id, from: "n1", to, why: "loss" },
+    }),
   ];
 }
 
@@ -39,8 +43,13 @@ test("dropped heartbeats collapse into one row that names the unreached peers", 
 });
 
 test("retransmissions of the same entries collapse into one row per ten seconds", () => {
-  const probe = (n, at) => event(n, { at, type: "msg.send", text: "n1 sends to n2: entry 7",
-    d: { id: `a${n}`, to: "n2", kind: "AppendEntries", hb: false } });
+  const probe = (n, at) =>
+    event(n, {
+      at,
+      type: "msg.send",
+      text: "n1 sends to n2: entry 7",
+      d: { id: `a${n}`, to: "n2", kind: "AppendEntries", hb: false },
+    });
   const events = [0, 1, 2, 9.9, 10, 11].map((s, n) => probe(n, 1e15 + s * 1e6));
   assert.deepEqual(rowsOf(events), ["4 × n1 sends to n2: entry 7", "2 × n1 sends to n2: entry 7"]);
 });
@@ -50,8 +59,14 @@ test("notable events are never collapsed, and an election starts new groups", ()
   const probe = (n) => event(n, { type: "msg.send", text: "n1 asks n2", d: { kind: "PreVote" } });
   const won = event(6, { type: "role.change", text: "n1 leads", d: { to: "leader" } });
   const events = [vote(0), vote(1), probe(2), vote(3), probe(4), probe(5), won, probe(7), probe(8)];
-  assert.deepEqual(rowsOf(events), ["n2 votes for n1", "n2 votes for n1", "3 × n1 asks n2",
-    "n2 votes for n1", "n1 leads", "2 × n1 asks n2"]);
+  assert.deepEqual(rowsOf(events), [
+    "n2 votes for n1",
+    "n2 votes for n1",
+    "3 × n1 asks n2",
+    "n2 votes for n1",
+    "n1 leads",
+    "2 × n1 asks n2",
+  ]);
 });
 
 test("the memory for tracking repeats is bounded", () => {
@@ -64,7 +79,13 @@ test("the memory for tracking repeats is bounded", () => {
 });
 
 test("another program's log lines share a row only if their fields are equal", () => {
-  const lines = [1, 2, 2].map((Index, n) => ({ n, at: n, node: "n1", type: "log", text: "sent",
-    d: { msg: "sent", kv: { request: { Index } } } }));
+  const lines = [1, 2, 2].map((Index, n) => ({
+    n,
+    at: n,
+    node: "n1",
+    type: "log",
+    text: "sent",
+    d: { msg: "sent", kv: { request: { Index } } },
+  }));
   assert.deepEqual(rowsOf(lines), ["sent", "2 × sent"]);
 });

@@ -7,8 +7,14 @@ import { along, RingLayout } from "../../../../viz/ui/views/ring_layout.js";
 
 /** Each link is a node and its peer, or only a node for all of its links. */
 const cuts = (...links) => links.map(([node, peer = ""]) => ({ nodes: [node], peer, cut: true }));
-const sides = (faults) => sidesOf([..."abcd"], faults).map((side) => side.join("")).join("|");
-const SIZES = [{ width: 288, height: 400 }, { width: 620, height: 380 }];
+const sides = (faults) =>
+  sidesOf([..."abcd"], faults)
+    .map((side) => side.join(""))
+    .join("|");
+const SIZES = [
+  { width: 288, height: 400 },
+  { width: 620, height: 380 },
+];
 
 test("a fault affects its link in both directions, or all links of its node", () => {
   const affected = (fault) => ["ab", "ba", "ac", "bc"].filter(([a, b]) => affectsLink(fault, a, b));
@@ -35,7 +41,9 @@ test("up to nine nodes lie inside the box and apart, and a menu never covers its
       for (const [name, { x, y }] of places) {
         const where = `${name} of ${count} at ${size.width} px`;
         assert.ok(Math.min(x, y, size.width - x, size.height - y) >= radius, where);
-        const near = [...places.values()].filter((to) => Math.hypot(to.x - x, to.y - y) < 2 * radius);
+        const near = [...places.values()].filter(
+          (to) => Math.hypot(to.x - x, to.y - y) < 2 * radius,
+        );
         assert.equal(near.length, 1, where);
         const menu = layout.placeBeside(name, { width: 280, height: 120 });
         assert.ok(x < menu.x || x > menu.x + 280 || y < menu.y || y > menu.y + 120, where);
@@ -64,7 +72,12 @@ test("one line separates any two sides, and a lost message ends on it", () => {
 
 test("the nodes keep their places unless the sides of a partition alternate", () => {
   const order = (...groups) =>
-    new RingLayout([..."abcde"], groups.map((group) => [...group]), SIZES[1], 1).order.join("");
+    new RingLayout(
+      [..."abcde"],
+      groups.map((group) => [...group]),
+      SIZES[1],
+      1,
+    ).order.join("");
   assert.equal(order("ae", "bcd"), "abcde");
   assert.equal(order("ac", "bde"), "acbde");
 });

@@ -64,8 +64,14 @@ test("a recording opened from a file is searched in the browser", async () => {
 test("the search wraps around, and reports when nothing matches", async () => {
   source.local = [0, 1, 2, 3].map((n) => ({ n, at: 1e15, text: n % 2 ? "votes for n2" : "x" }));
   const journal = { count: 4, has: () => true };
-  const store = { journal, cursor: 3, position: 4, notice: "", changed() {},
-    history: { loading: false, async loadAround() {} } };
+  const store = {
+    journal,
+    cursor: 3,
+    position: 4,
+    notice: "",
+    changed() {},
+    history: { loading: false, async loadAround() {} },
+  };
   const { find } = createSeeker(store, (n) => (store.cursor = n));
   try {
     await find("votes for", 1);
@@ -84,8 +90,12 @@ test("the search wraps around, and reports when nothing matches", async () => {
 
 test("terms and times match as displayed, and text is escaped as vizor stores it", async () => {
   const at = new Date(2026, 11, 20, 14, 56, 25, 703).getTime() * 1000;
-  source.local = [0, 0, 1.4, 61, 3600, 86_400].map((s, n) =>
-    ({ n, at: at + s * 1e6, term: n < 3 ? 3 : 30, d: {} }));
+  source.local = [0, 0, 1.4, 61, 3600, 86_400].map((s, n) => ({
+    n,
+    at: at + s * 1e6,
+    term: n < 3 ? 3 : 30,
+    d: {},
+  }));
   try {
     assert.equal(await findNearest("T3", -1, 1), 0);
     assert.equal(await findNearest("T3", 6, -1), 2);

@@ -6,8 +6,21 @@ import { Replay } from "../../../../viz/ui/core/replay.js";
 
 /** Returns a commit event of node n1 with ordinal `n`; `more` overrides its fields. */
 export function event(n, more = {}) {
-  return { n, at: 1_700_000_000_000_000 + n, node: "n1", inc: 1, seq: n + 1, type: "commit",
-    term: 1, mod: "raft", loc: "raft.cpp:1", lvl: "info", text: `event ${n}`, d: {}, ...more };
+  return {
+    n,
+    at: 1_700_000_000_000_000 + n,
+    node: "n1",
+    inc: 1,
+    seq: n + 1,
+    type: "commit",
+    term: 1,
+    mod: "raft",
+    loc: "raft.cpp:1",
+    lvl: "info",
+    text: `event ${n}`,
+    d: {},
+    ...more,
+  };
 }
 
 export function journalOf(...events) {
@@ -18,12 +31,30 @@ export function journalOf(...events) {
 
 /** Returns an empty client state, as reduce() expects it. */
 export function clientState() {
-  return { journal: new Journal(), heartbeats: new Heartbeats(), replay: new Replay(),
-    state: null, position: -1, serverFirst: 0, run: "", lag: -1 };
+  return {
+    journal: new Journal(),
+    heartbeats: new Heartbeats(),
+    replay: new Replay(),
+    state: null,
+    position: -1,
+    serverFirst: 0,
+    run: "",
+    lag: -1,
+  };
 }
 
 /** Returns a cluster state in which n1 leads term 1; `more` overrides its fields. */
 export function state(more = {}) {
-  return { verdict: { level: "ok", text: "n1 leads term 1" }, leader: "n1", term: 1, commit: 0,
-    nodes: {}, faults: [], counters: {}, violations: [], checks: [], ...more };
+  return {
+    verdict: { level: "ok", text: "n1 leads term 1" },
+    leader: "n1",
+    term: 1,
+    commit: 0,
+    nodes: {},
+    faults: [],
+    counters: {},
+    violations: [],
+    checks: [],
+    ...more,
+  };
 }

@@ -12,7 +12,10 @@ test("rows are found by ordinal", () => {
   const journal = journalOf(event(2), event(5), event(9));
   const rows = new Rows();
   rows.refilter(journal, ALL);
-  assert.deepEqual([0, 2, 3, 9, 10].map((n) => rows.countBelow(n)), [0, 0, 1, 2, 3]);
+  assert.deepEqual(
+    [0, 2, 3, 9, 10].map((n) => rows.countBelow(n)),
+    [0, 0, 1, 2, 3],
+  );
   journal.put(event(10), false);
   rows.refilter(journal, ALL, rows.scannedEnd);
   assert.equal(rows.at(3), 10);
@@ -25,14 +28,20 @@ test("refiltering from an ordinal leaves the earlier rows unchanged", () => {
   const rows = new Rows();
   rows.refilter(journal, ALL);
   rows.refilter(journal, ({ n }) => n % 2 === 0, 4);
-  assert.deepEqual(rows.list.map(({ n }) => n), [3, 4, 6]);
+  assert.deepEqual(
+    rows.list.map(({ n }) => n),
+    [3, 4, 6],
+  );
 });
 
 test("a new journal replaces all old rows", () => {
   const rows = new Rows();
   rows.refilter(journalOf(event(3), event(50)), ALL);
   rows.refilter(journalOf(event(7)), ALL);
-  assert.deepEqual(rows.list.map(({ n }) => n), [7]);
+  assert.deepEqual(
+    rows.list.map(({ n }) => n),
+    [7],
+  );
 });
 
 function scroll(rows, viewport = 440) {

@@ -6,10 +6,14 @@ import { ClusterModel } from "../../../../viz/ui/core/model.js";
 import { EntryTree } from "../../../../viz/ui/core/tree.js";
 import { event } from "./support.mjs";
 
-const won = (n, term, last, before) => event(n, { type: "role.change", term,
-  d: { from: "candidate", to: "leader", last, last_term: before, tip: `h${last}` } });
-const commit = (n, node, to, t, term = t) => event(n, { node, term, type: "commit",
-  d: { from: to - 1, to, h: `h${to}`, t, by: "leader" } });
+const won = (n, term, last, before) =>
+  event(n, {
+    type: "role.change",
+    term,
+    d: { from: "candidate", to: "leader", last, last_term: before, tip: `h${last}` },
+  });
+const commit = (n, node, to, t, term = t) =>
+  event(n, { node, term, type: "commit", d: { from: to - 1, to, h: `h${to}`, t, by: "leader" } });
 
 function modelOf(...events) {
   const model = new ClusterModel(new EntryTree());
@@ -19,24 +23,42 @@ function modelOf(...events) {
 }
 
 test("the terms of unseen entries are inferred from commits and elections", () => {
-  const { termsOf, model } = modelOf(won(0, 2, 1, 1), commit(1, "n2", 3, 2), won(2, 5, 4, 2),
-    commit(3, "n1", 6, 5), commit(4, "n2", 6, 5));
+  const { termsOf, model } = modelOf(
+    won(0, 2, 1, 1),
+    commit(1, "n2", 3, 2),
+    won(2, 5, 4, 2),
+    commit(3, "n1", 6, 5),
+    commit(4, "n2", 6, 5),
+  );
   assert.deepEqual(termsOf("n1"), [1, 2, 2, 2, 5, 5, 0, 0]);
   assert.equal(model.nodes.get("n2").last, 6);
 });
 
 test("the terms of uncommitted entries are reported only if they are certain", () => {
-  const stat = (n, node, term, last) => event(n, { node, term, type: "node.stat",
-    d: { commit: 3, applied: 3, last, tip: "x" } });
-  const { termsOf } = modelOf(won(0, 2, 1, 1), commit(1, "n2", 3, 2), stat(2, "n2", 2, 5),
-    commit(3, "n3", 3, 2), stat(4, "n3", 4, 5));
+  const stat = (n, node, term, last) =>
+    event(n, { node, term, type: "node.stat", d: { commit: 3, applied: 3, last, tip: "x" } });
+  const { termsOf } = modelOf(
+    won(0, 2, 1, 1),
+    commit(1, "n2", 3, 2),
+    stat(2, "n2", 2, 5),
+    commit(3, "n3", 3, 2),
+    stat(4, "n3", 4, 5),
+  );
   assert.deepEqual(termsOf("n2"), [1, 2, 2, 2, 2, 0, 0, 0], "no later term than the node's");
   assert.deepEqual(termsOf("n3"), [1, 2, 2, 0, 0, 0, 0, 0], "could be term 2, 3 or 4");
 });
 
 test("a restarted node's terms are inferred from the hash of its last entry", () => {
-  const { termsOf } = modelOf(won(0, 2, 1, 1), commit(1, "n1", 3, 2), event(2, { node: "n2",
-    term: 3, type: "node.start", d: { restored: { term: 3, last: 3, tip: "h3" } } }));
+  const { termsOf } = modelOf(
+    won(0, 2, 1, 1),
+    commit(1, "n1", 3, 2),
+    event(2, {
+      node: "n2",
+      term: 3,
+      type: "node.start",
+      d: { restored: { term: 3, last: 3, tip: "h3" } },
+    }),
+  );
   assert.deepEqual(termsOf("n2"), [1, 2, 2, 0, 0, 0, 0, 0]);
 });
 

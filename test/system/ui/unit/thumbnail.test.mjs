@@ -13,8 +13,10 @@ function termsAfter(...commits) {
 }
 
 test("each node's last entries have the terms from the commit events", () => {
-  assert.deepEqual(termsAfter(["a", 1, 1], ["b", 2, 1], ["a", 3, 1], ["a", 4, 2]),
-    [[1, 1, 1, 2], [1, 1, 0, 0]]);
+  assert.deepEqual(termsAfter(["a", 1, 1], ["b", 2, 1], ["a", 3, 1], ["a", 4, 2]), [
+    [1, 1, 1, 2],
+    [1, 1, 0, 0],
+  ]);
 });
 
 test("there are no rows if the term of an entry is unknown", () => {

@@ -15,24 +15,42 @@ const timelineOf = (input) => {
   timeline.receive({ type: "story", ...input });
   return timeline;
 };
-const titleOf = (timeline) => summaryOf(timeline)?.title.flat()
-  .map((part) => (typeof part === "string" ? part : part.t)).join("");
+const titleOf = (timeline) =>
+  summaryOf(timeline)
+    ?.title.flat()
+    .map((part) => (typeof part === "string" ? part : part.t))
+    .join("");
 
 test("the incident before a time is the one that ended last, or a worse one during it", () => {
   const incident = (id, from, to, level) => ({ ...idle.incidents[0], id, from, to, level });
-  const timeline = timelineOf({ incidents: [incident("later", 70, 80, "warn"),
-    incident("quorum", 42, 50, "bad"), incident("down", 40, 51, "warn"),
-    incident("short", 15, 20, "warn"), incident("long", 10, 30, "warn")] });
-  assert.deepEqual([5, 35, 60, 90].map((at) => timeline.incidentBefore(at)?.id),
-    [undefined, "long", "quorum", "later"]);
+  const timeline = timelineOf({
+    incidents: [
+      incident("later", 70, 80, "warn"),
+      incident("quorum", 42, 50, "bad"),
+      incident("down", 40, 51, "warn"),
+      incident("short", 15, 20, "warn"),
+      incident("long", 10, 30, "warn"),
+    ],
+  });
+  assert.deepEqual(
+    [5, 35, 60, 90].map((at) => timeline.incidentBefore(at)?.id),
+    [undefined, "long", "quorum", "later"],
+  );
 });
 
 test("an update replaces the fields that it contains and merges incidents", () => {
   const timeline = timelineOf(idle);
   const [newest, older] = idle.incidents;
-  timeline.receive({ type: "story", now: killed.now, incidents: [{ ...older, to: null }],
-    gone: ["x"] });
-  assert.deepEqual(timeline.incidents.map(({ id }) => id), idle.incidents.map(({ id }) => id));
+  timeline.receive({
+    type: "story",
+    now: killed.now,
+    incidents: [{ ...older, to: null }],
+    gone: ["x"],
+  });
+  assert.deepEqual(
+    timeline.incidents.map(({ id }) => id),
+    idle.incidents.map(({ id }) => id),
+  );
   assert.equal(timeline.incidents[1].to, null);
   assert.deepEqual(timeline.leaders, idle.leaders);
   assert.equal(titleOf(timeline), "node0 is down.node2 is the leader.");
@@ -41,15 +59,21 @@ test("an update replaces the fields that it contains and merges incidents", () =
 });
 
 test("empty fields may be omitted", () => {
-  const timeline = timelineOf({ members: ["a"], now: { at: 5, level: "ok" },
+  const timeline = timelineOf({
+    members: ["a"],
+    now: { at: 5, level: "ok" },
     leaders: [{ from: 1, to: 5 }],
-    incidents: [{ id: "1", from: 1, steps: [{ at: 1, icon: "note" }] }], healthy_periods: [] });
+    incidents: [{ id: "1", from: 1, steps: [{ at: 1, icon: "note" }] }],
+    healthy_periods: [],
+  });
   assert.equal(timeline.leaders[0].leader, null);
   assert.equal(timeline.selection.open.to, null);
   assert.deepEqual(summaryOf(timeline).states, []);
   timeline.selection.moveStep(1);
-  assert.deepEqual([summaryOf(timeline).title, summaryOf(timeline).states, summaryOf(timeline).level],
-    [[[]], [], ""]);
+  assert.deepEqual(
+    [summaryOf(timeline).title, summaryOf(timeline).states, summaryOf(timeline).level],
+    [[[]], [], ""],
+  );
 });
 
 test("a new run ID replaces the timeline, and the same run ID continues it", () => {
@@ -62,8 +86,10 @@ test("a new run ID replaces the timeline, and the same run ID continues it", () 
   assert.deepEqual([timeline.incidents.length, logChanges], [idle.incidents.length + 1, 0]);
   timeline.receive({ type: "welcome", run: "b" });
   timeline.receive({ type: "story", ...killed });
-  assert.deepEqual([timeline.incidents.map(({ id }) => id), logChanges],
-    [killed.incidents.map(({ id }) => id), 1]);
+  assert.deepEqual(
+    [timeline.incidents.map(({ id }) => id), logChanges],
+    [killed.incidents.map(({ id }) => id), 1],
+  );
 });
 
 test("a recording is not live, and its clock does not advance", () => {
@@ -86,8 +112,11 @@ test("a response older than the last update only adds missing incidents", () => 
 
 test("the oldest incidents are evicted at the limit", () => {
   const [one] = idle.incidents;
-  const incidents = Array.from({ length: INCIDENTS_MAX + 5 }, (_, at) =>
-    ({ ...one, id: `${at}`, from: at }));
+  const incidents = Array.from({ length: INCIDENTS_MAX + 5 }, (_, at) => ({
+    ...one,
+    id: `${at}`,
+    from: at,
+  }));
   const timeline = timelineOf({ ...idle, incidents });
   assert.equal(timeline.incidents.length, INCIDENTS_MAX);
   assert.equal(timeline.incidents.at(-1).from, 5);
@@ -111,11 +140,19 @@ test("the cursor moves step by step, and seeks to the step that was current at a
 test("the headline at the advanced views' cursor is vizor's verdict for that time", () => {
   const [newest] = idle.incidents;
   const at = newest.steps[2].at + 10;
-  const moment = (from, title) => ({ at: from, level: "warn", title: [title], states: {}, faults: [] });
+  const moment = (from, title) => ({
+    at: from,
+    level: "warn",
+    title: [title],
+    states: {},
+    faults: [],
+  });
   const timeline = timelineOf({ ...idle, moments: [moment(at + 1, "Later.")] });
   timeline.selection.setCursor(at);
-  assert.deepEqual([titleOf(timeline), summaryOf(timeline).level],
-    ["vizor has no verdict for this time.", ""]);
+  assert.deepEqual(
+    [titleOf(timeline), summaryOf(timeline).level],
+    ["vizor has no verdict for this time.", ""],
+  );
   timeline.receive({ type: "story", moments: [moment(at - 9, "Earlier."), moment(at, "Then.")] });
   assert.deepEqual([titleOf(timeline), summaryOf(timeline).level], ["Then.", "warn"]);
   assert.equal(timeline.moments.length, 3);
@@ -131,7 +168,10 @@ test("a link may select an incident before it arrives, and an unknown ID is igno
   timeline.update(idle);
   assert.equal(timeline.selection.stepIndex, 2);
   timeline.selection.select("gone", 2);
-  assert.deepEqual([timeline.selection.open.id, timeline.selection.stepIndex], [idle.incidents[0].id, -1]);
+  assert.deepEqual(
+    [timeline.selection.open.id, timeline.selection.stepIndex],
+    [idle.incidents[0].id, -1],
+  );
 });
 
 test("an ongoing invariant violation stays open in preference to newer incidents", () => {
@@ -143,8 +183,21 @@ test("an ongoing invariant violation stays open in preference to newer incidents
 
 test("durations are formatted in a unit that suits their length", () => {
   const input = [440, 3000, 36_000, 99_600, 680_000, 9_100_000, 75e6, 600e6, 7200e6, 3 * 86400e6];
-  assert.deepEqual(input.map((us) => formatDuration(us).replace("\u00a0", " ")),
-    ["0.4 ms", "3 ms", "36 ms", "100 ms", "680 ms", "9.1 s", "75 s", "10 minutes", "2 hours", "3 days"]);
+  assert.deepEqual(
+    input.map((us) => formatDuration(us).replace("\u00a0", " ")),
+    [
+      "0.4 ms",
+      "3 ms",
+      "36 ms",
+      "100 ms",
+      "680 ms",
+      "9.1 s",
+      "75 s",
+      "10 minutes",
+      "2 hours",
+      "3 days",
+    ],
+  );
 });
 
 test("a time includes its date if it is on another day", () => {
@@ -176,7 +229,10 @@ test("a member that is absent during the incident has no lane", async () => {
   const { lanesOf } = await import("../../../../viz/ui/views/incident_diagram.js");
   const states = [{ role: "follower", term: 2 }, { role: "absent" }, { role: "leader", term: 2 }];
   const steps = [{ at: 1, icon: "elected", member: "node2", text: [], states }];
-  const lanes = lanesOf({ id: "a", from: 1, to: 2, title: [], before: states, steps },
-    ["node0", "node1", "node2"], false);
+  const lanes = lanesOf(
+    { id: "a", from: 1, to: 2, title: [], before: states, steps },
+    ["node0", "node1", "node2"],
+    false,
+  );
   assert.deepEqual(lanes.labels, ["node0", "node2"]);
 });

@@ -13,15 +13,29 @@ import { EntryTree } from "../../../../viz/ui/core/tree.js";
 import { readHash, writeHash } from "../../../../viz/ui/core/url.js";
 import { event, state } from "./support.mjs";
 
-const DEFAULTS = { filter: "-hb", view: "overview", mode: "nodes", at: "", ordinal: -1,
-  viewState: [0] };
+const DEFAULTS = {
+  filter: "-hb",
+  view: "overview",
+  mode: "nodes",
+  at: "",
+  ordinal: -1,
+  viewState: [0],
+};
 
 test("a link encodes the cursor, view and filter, and omits default values", () => {
-  const link = { filter: 'node:"a b" term>=3 & ü #', view: "events", mode: "flat",
-    at: "a/b ü#&/1/163", ordinal: 77, viewState: [1, 0, -66, 700000, 1795750104905874, 0, 12] };
+  const link = {
+    filter: 'node:"a b" term>=3 & ü #',
+    view: "events",
+    mode: "flat",
+    at: "a/b ü#&/1/163",
+    ordinal: 77,
+    viewState: [1, 0, -66, 700000, 1795750104905874, 0, 12],
+  };
   assert.deepEqual(readHash(writeHash(link)), link);
-  assert.deepEqual(readHash(writeHash({ ...DEFAULTS, view: "checks" })),
-    { ...DEFAULTS, view: "checks" });
+  assert.deepEqual(readHash(writeHash({ ...DEFAULTS, view: "checks" })), {
+    ...DEFAULTS,
+    view: "checks",
+  });
   assert.match(writeHash({ ...DEFAULTS, at: "n4/1/163", ordinal: 9 }), /^#at=n4\/1\/163&n=9&z=0$/);
   assert.deepEqual(readHash("#z=1_x_NaN_1e999").viewState, [1, 0, 0, Infinity]);
   assert.equal(writeHash(DEFAULTS), "#view=overview");
@@ -101,8 +115,12 @@ test("vizor's own events do not make it a node of the cluster", () => {
   assert.deepEqual([...model.nodes.keys()], ["n1"]);
 });
 
-const HISTOGRAM = { begin_us: 1000, width_us: 100, bins: [{ vote: 2, commit: 8 }, {}, { vote: 4 }],
-  starts: [20, 30, 30] };
+const HISTOGRAM = {
+  begin_us: 1000,
+  width_us: 100,
+  bins: [{ vote: 2, commit: 8 }, {}, { vote: 4 }],
+  starts: [20, 30, 30],
+};
 
 test("a time maps to an ordinal, even in empty bins and outside the histogram", () => {
   assert.equal(ordinalAt(HISTOGRAM, 1000, 34), 20);

@@ -46,8 +46,10 @@ async function startWorker() {
  * @returns {never}
  */
 function explainFailedStart({ message }) {
-  throw new Error("The lessons cannot start, because they need WebAssembly in a worker. Download " +
-    `this file, and open it in a current Chrome, Firefox or Safari. The cause: ${message}`);
+  throw new Error(
+    "The lessons cannot start, because they need WebAssembly in a worker. Download " +
+      `this file, and open it in a current Chrome, Firefox or Safari. The cause: ${message}`,
+  );
 }
 
 /**
@@ -59,8 +61,14 @@ function replayIn(running, script) {
   return new Promise((resolve, reject) => {
     let line = 0;
     const fail = (/** @type {string} */ message) => reject(new ScriptError(message, line));
-    const timer = setTimeout(() => fail(`the scenario takes longer than ${REPLAY_SECONDS_MAX} s ` +
-      "to replay; use shorter durations or fewer commands"), REPLAY_SECONDS_MAX * 1000);
+    const timer = setTimeout(
+      () =>
+        fail(
+          `the scenario takes longer than ${REPLAY_SECONDS_MAX} s ` +
+            "to replay; use shorter durations or fewer commands",
+        ),
+      REPLAY_SECONDS_MAX * 1000,
+    );
     running.onmessage = ({ data }) => {
       if ("line" in data) {
         line = data.line;

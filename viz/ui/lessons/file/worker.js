@@ -38,15 +38,20 @@ function replay(script) {
   try {
     status = engine._replay(script.length);
   } catch (error) {
-    return { error: "a server has stopped in a state that Raft never reaches; check the commands " +
-      `log and option (${lastError || error})` };
+    return {
+      error:
+        "a server has stopped in a state that Raft never reaches; check the commands " +
+        `log and option (${lastError || error})`,
+    };
   }
   if (status === STATUS.outOfMemory) {
     return { error: "the scenario needs more than 128 MiB of memory; make it smaller" };
   }
   if (engine.text.length > OUTPUT_MIB_MAX << 20) {
-    return { error: `the logs and messages of the scenario exceed ${OUTPUT_MIB_MAX} MiB; make it ` +
-      "smaller" };
+    return {
+      error:
+        `the logs and messages of the scenario exceed ${OUTPUT_MIB_MAX} MiB; make it ` + "smaller",
+    };
   }
   const text = new TextDecoder().decode(engine.text);
   return status === STATUS.replayed ? { json: text } : { error: text };
