@@ -50,7 +50,8 @@ export class RepeatGroup {
   describe(text, others) {
     if (this.timer !== "") return `${this.count} × ${this.timer} timer fires`;
     if (this.from === "") return `${this.count} × ${text}`;
-    const subject = `${this.count} ${this.allHeartbeats ? "heartbeats from" : "messages from"} ${this.from}`;
+    const kind = this.allHeartbeats ? "heartbeats" : "messages";
+    const subject = `${this.count} ${kind} from ${this.from}`;
     return this.to.length >= Math.max(others, 1)
       ? `${subject} reach no peer`
       : `${subject} do not reach ${this.to.join(", ")}`;

@@ -21,9 +21,9 @@ export class Invariants {
       el(
         "p",
         {},
-        "An invariant is a rule that must " +
-          "always hold. After each step, these are checked against all that has happened, except for " +
-          "local reads and for logs that a script has made up.",
+        "An invariant is a rule that must always hold. After each step, these are checked " +
+          "against all that has happened, except for local reads and for logs that a script " +
+          "has made up.",
       ),
       this.list,
     );

@@ -306,12 +306,10 @@ export class Ring {
     for (const { name, from, to } of flightMs > 0 ? sent : []) {
       const [a, b] = [places.get(from), places.get(to)];
       if (!a || !b) continue;
-      this.buttons
-        .get(name)
-        ?.animate([{ ...positionAt(a, b, 0, zoom), opacity: 0, offset: 0 }], {
-          duration: flightMs / 3,
-          easing: "ease-out",
-        });
+      this.buttons.get(name)?.animate([{ ...positionAt(a, b, 0, zoom), opacity: 0, offset: 0 }], {
+        duration: flightMs / 3,
+        easing: "ease-out",
+      });
     }
     this.flights.replaceChildren();
     for (const flight of flights.slice(0, MESSAGES_SHOWN)) this.#fly(flight, flightMs, layout);

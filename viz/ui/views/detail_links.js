@@ -83,20 +83,18 @@ function sparkline(counts) {
  * @param {number[][]} rows
  */
 function logThumbnail(rows) {
-  const cells = rows
-    .slice(0, ROWS_SHOWN)
-    .flatMap((terms, y) =>
-      terms.map((term, x) =>
-        svg("rect", {
-          class: `t${termColor(term)}`,
-          x: x * 11 + 0.5,
-          y: y * 11 + 0.5,
-          width: 7,
-          height: 7,
-          rx: 2,
-        }),
-      ),
-    );
+  const cells = rows.slice(0, ROWS_SHOWN).flatMap((terms, y) =>
+    terms.map((term, x) =>
+      svg("rect", {
+        class: `t${termColor(term)}`,
+        x: x * 11 + 0.5,
+        y: y * 11 + 0.5,
+        width: 7,
+        height: 7,
+        rx: 2,
+      }),
+    ),
+  );
   const [width, height] = [COLUMNS * 11 - 3, Math.min(rows.length, ROWS_SHOWN) * 11 - 3];
   return svg(
     "svg",

@@ -62,7 +62,8 @@ export class InspectorView extends HTMLElement {
     const n = hasSelection ? store.selected : -1;
     this.body.hidden = !hasSelection;
     const event = store.journal.event(n);
-    const key = `${n} ${event ? 1 : 0} ${store.journal.first} ${hasSelection ? store.chain.length : 0}`;
+    const chainLength = hasSelection ? store.chain.length : 0;
+    const key = `${n} ${event ? 1 : 0} ${store.journal.first} ${chainLength}`;
     if (!hasSelection || key === this.key) return;
     this.key = key;
     const row = store.journal.row(n);

@@ -229,7 +229,7 @@ export function paintArrows(context, cursorEnd, arrows, axis, lanes, chain) {
         if (inChain) context.lineWidth = 3;
         else if (arrow.routine) context.lineWidth = 1;
         else context.lineWidth = 1.5;
-        // Replies use long dashes, because many short ones take as long to paint as everything else.
+        // Replies use long dashes, because many short ones take as long to paint as all the rest.
         if (arrow.reply) context.setLineDash([12, 6]);
         if (arrow.lost || arrow.end < 0) context.setLineDash([2, 3]);
         line(context, x1, y1, x2, y2);
