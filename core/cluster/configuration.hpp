@@ -26,7 +26,7 @@ struct Member {
   bool auto_promote = false;
   // The earliest incarnation (process start) of this member whose votes and acknowledgments count;
   // 0 if all count. It is raised when the member's data directory was rolled back or replaced
-  // (core/raft/incarnations.cpp).
+  // (core/raft/rollback_records.hpp).
   Incarnation min_incarnation{};
   // The memory that the member has for data, or 0 if it is not known yet. The smallest one applies
   // to the whole cluster (core/kv/quota/quota.hpp).

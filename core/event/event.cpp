@@ -118,13 +118,14 @@ void write_fields(FieldWriter& out, const TimerFire& event) {
 Descriptor describe(const TermChange&) { return {"term.change", "raft", "info"}; }
 
 void write_fields(FieldWriter& out, const TermChange& event) {
-  out.term("from", event.from).term("to", event.to).text("why", event.reason);
+  out.term("from", event.from).term("to", event.to).text("why", name_of(event.reason));
 }
 
 Descriptor describe(const RoleChange&) { return {"role.change", "raft", "info"}; }
 
 void write_fields(FieldWriter& out, const RoleChange& event) {
-  out.text("from", event.from).text("to", event.to).text("why", event.reason);
+  out.text("from", name_of(event.from)).text("to", name_of(event.to));
+  out.text("why", name_of(event.reason));
   out.index("last", event.last.index)
       .term("last_term", event.last.term)
       .log_hash("tip", event.last);
@@ -140,7 +141,7 @@ Descriptor describe(const Vote&) { return {"vote", "raft", "info"}; }
 
 void write_fields(FieldWriter& out, const Vote& event) {
   out.node("for", event.candidate).term("term", event.term);
-  out.flag("granted", event.granted).flag("pre", event.pre_vote).text("why", event.reason);
+  out.flag("granted", event.granted).flag("pre", event.pre_vote).text("why", name_of(event.reason));
   out.index("cand_last", event.candidate_last).term("cand_last_term", event.candidate_last_term);
 }
 
@@ -282,7 +283,7 @@ Descriptor describe(const SnapshotEnd&) { return {"snap.end", "snap", "info", Tr
 
 void write_fields(FieldWriter& out, const SnapshotEnd& event) {
   write_snapshot(out, event.position, event.state_hash);
-  out.number("bytes", event.bytes).signed_number("us", event.us).flag("ok", true);
+  out.number("bytes", event.bytes).signed_number("us", event.us).flag("ok", /*value=*/true);
 }
 
 Descriptor describe(const SnapshotInstall&) { return {"snap.install", "snap", "info"}; }
@@ -336,7 +337,7 @@ void write_key(FieldWriter& fields, const WrittenKey& key) {
     fields.number("lease", key.lease.value);
   }
   if (key.deleted) {
-    fields.flag("deleted", true);
+    fields.flag("deleted", /*value=*/true);
   }
 }
 

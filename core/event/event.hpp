@@ -4,7 +4,9 @@
 #include "core/cluster/configuration.hpp"
 #include "core/cluster/dial_error.hpp"
 #include "core/cluster/entry.hpp"
+#include "core/cluster/server_state.hpp"
 #include "core/event/process_events.hpp"
+#include "core/event/reasons.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -53,14 +55,14 @@ struct TimerFire {
 struct TermChange {
   Term from;
   Term to;
-  std::string_view reason;  // "message" (from a peer), "pre-vote-won" or "transfer".
+  RoleChangeReason reason{};  // `higher_term`, `pre_vote_won` or `transfer`.
 };
 
 // Event `role.change`: the node's Raft role changed.
 struct RoleChange {
-  std::string_view from;  // "follower", "pre-candidate", "candidate" or "leader".
-  std::string_view to;
-  std::string_view reason;    // For example "election-timeout" or "quorum-lost".
+  RaftRole from{};
+  RaftRole to{};
+  RoleChangeReason reason{};
   Position last;              // The node's last log entry.
   Index commit;               // The node's commit index.
   std::vector<NodeId> votes;  // The nodes that voted for a new leader; otherwise empty.
@@ -78,18 +80,7 @@ struct Vote {
   Term term;  // The term that the candidate is campaigning for.
   bool granted = false;
   bool pre_vote = false;
-  // Why this node rejected the request; empty if it was granted.
-  //   "stale-term"     The candidate's term is older than this node's.
-  //   "already-voted"  This node voted for another candidate in this term. Never for a pre-vote.
-  //   "log-behind"     The candidate's log is less up to date than this node's.
-  //   "leader-alive"   This node is the leader or has recently had a message from it (thesis
-  //                    §4.2.3). Leadership transfers and the leader's own requests skip this check.
-  //   "leader"         This node is the leader, and the request was not rejected as "leader-alive".
-  //   "disk-full"      This node has no disk space to persist a vote. Pre-votes only.
-  //   "disk-busy"      This node has been waiting for an earlier vote to become durable for more
-  //                    than half a heartbeat interval. Pre-votes only.
-  //   "forgot"         This node's data directory was rolled back, so it may have lost a vote.
-  std::string_view reason;
+  VoteRejection reason = VoteRejection::none;
   Index candidate_last;  // The index of the candidate's last log entry.
   Term candidate_last_term;
 };

@@ -58,12 +58,12 @@ constexpr std::size_t incarnation_history_max = 64;
 // Returns true if a data directory remembers the process start `incarnation`. `incarnations` is the
 // directory's bounded history of starts, newest first. A start that is older than a full history
 // cannot be checked and also yields true. False means that the directory was rolled back to a copy
-// from before that start (see incarnations.cpp).
+// from before that start (see rollback_records.hpp).
 bool includes_incarnation(const std::vector<Incarnation>& incarnations, Incarnation incarnation);
 
 // The input that reports a completed handshake with a peer, on an inbound or outbound connection.
 // Raft uses it to detect that the peer's data directory, or this server's own, was rolled back to
-// an older copy (see incarnations.cpp).
+// an older copy (see rollback_records.hpp).
 struct PeerHandshake {
   NodeId id;
   StorageId storage_id;
@@ -99,21 +99,6 @@ using PeerIncarnations = std::map<NodeId, PeerIncarnation>;
 // The maximum number of peers for which Raft keeps incarnations and counts of rejected messages. It
 // bounds the memory that non-members can use up; their incarnations are evicted first.
 constexpr std::size_t tracked_peers_max = 64;
-
-// Records that a peer's data directory was rolled back to an older copy, so that its votes and
-// acknowledgments must not count toward a quorum (see incarnations.cpp).
-struct Rollback {
-  StorageId storage_id{};  // The affected data directory.
-  // An incarnation (process start) of the peer that its directory no longer knows. The peer counts
-  // again once its Member::min_incarnation is greater.
-  Incarnation lost_incarnation{};
-  // True if the rollback was detected by the loss of entries that the peer had acknowledged, and
-  // not by a gap in its history of incarnations.
-  bool lost_entries = false;
-  // The term in which the peer itself reported the rollback to this server as its leader, or 0. A
-  // peer that knows of its rollback grants no votes.
-  Term reported_in_term{};
-};
 
 // The changes to the persistent Raft state that the caller must write in one atomic transaction, in
 // this order: reset or truncate the log, append entries, compact, and store the term and vote.

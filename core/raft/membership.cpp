@@ -39,7 +39,7 @@ std::optional<std::string> Raft::membership_obstacle() const {
   if (configuration_index() > commit_) {
     return "another membership change is in progress";
   }
-  if (disk_space_ != DiskSpace::enough) {
+  if (disk_.lacks_space()) {
     return "the leader cannot store more data";
   }
   return std::nullopt;
@@ -52,7 +52,7 @@ std::optional<std::string> Raft::quorum_obstacle(const Configuration& proposed, 
   }
   const auto responsive =
       static_cast<std::size_t>(std::ranges::count_if(voters, [&](const NodeId& id) {
-        return id == self_ || (is_peer_responsive(id, now) && !is_fenced(id));
+        return id == self_ || (is_peer_responsive(id, now) && !is_quarantined(id));
       }));
   if (responsive < quorum_size(voters.size())) {
     return "only " + std::to_string(responsive) + " of the " + std::to_string(voters.size()) +
@@ -80,7 +80,7 @@ Position Raft::propose_configuration(StepContext& ctx,
                                      const Configuration& proposed,
                                      std::string_view kind) {
   ensure(!membership_obstacle().has_value(), "no other membership change is in progress");
-  append_as_leader(ctx, encode_configuration_entry(proposed), "", "propose");
+  append_as_leader(ctx, encode_configuration_entry(proposed), "");
   const Position position = log_.last_position();
   on_configuration_appended(ctx, log_.at(position.index), kind);
   replicate(ctx);
@@ -155,7 +155,7 @@ void Raft::commit_configurations(StepContext& ctx, Index old_commit) {
     // Thesis §4.2.2: the leader's own removal is committed. It sends the new commit index to the
     // followers before it steps down.
     send_heartbeats(ctx);
-    become_follower(ctx, "removed");
+    become_follower(ctx, Reason::removed);
   }
 }
 
@@ -241,26 +241,11 @@ void Raft::check_unreachable_voters(StepContext& ctx) {
   }
 }
 
-bool Raft::has_faster_quorum(Instant now) const {
-  std::size_t voters = 0;
-  std::size_t faster = 0;
-  for_each_voter([&](const Progress* peer) {
-    ++voters;
-    faster += was_active_within(peer, now, leader_state().quorum_timeout) &&
-                      peer->recent_slowest_write(now) < (now - *write_pending_since_) / 2
-                  ? 1U
-                  : 0U;
-  });
-  return faster >= quorum_size(voters);
-}
-
-// Thesis §6.2: a leader that has lost its quorum steps down. A leader whose own disk hangs would
-// keep its quorum forever, and therefore checks its own write latency. The leader stays if no
-// faster quorum exists, because an election would then only interrupt the service.
+// Thesis §6.2: a leader that has lost its quorum steps down.
 void Raft::check_quorum(StepContext& ctx) {
   Leader& leader = leader_state();
-  if (is_disk_stalled(ctx.now.mono) && has_faster_quorum(ctx.now.mono)) {
-    become_follower(ctx, "disk-stalled");
+  if (must_yield_to_faster_disks(ctx.now.mono)) {
+    become_follower(ctx, Reason::disk_stalled);
     return;
   }
   if (ctx.now.mono < leader.quorum_check_due) {
@@ -281,7 +266,7 @@ void Raft::check_quorum(StepContext& ctx) {
   const bool ok = check.ok;
   recorder_.record(ctx, std::move(check));
   if (!ok) {
-    become_follower(ctx, "quorum-lost");
+    become_follower(ctx, Reason::quorum_lost);
   }
 }
 
@@ -309,7 +294,7 @@ std::optional<NodeId> Raft::best_successor(Instant now, const std::set<NodeId>& 
   std::optional<NodeId> best;
   for (const NodeId& voter : configuration().voters()) {
     if (voter == self_ || !is_recently_active(voter, now) || except.contains(voter) ||
-        is_fenced(voter)) {
+        is_quarantined(voter)) {
       continue;
     }
     if (!best || rank(voter) > rank(*best)) {
@@ -317,39 +302,6 @@ std::optional<NodeId> Raft::best_successor(Instant now, const std::set<NodeId>& 
     }
   }
   return best;
-}
-
-void Raft::set_disk_space(StepContext& ctx, DiskSpace space) {
-  disk_space_ = space;
-  if (space == DiskSpace::none && std::holds_alternative<PreCandidate>(role_)) {
-    become_follower(ctx, "disk-full");
-  }
-  if (is_leader()) {
-    leader_state().successor_search_due = ctx.now.mono;
-    leader_state().tried_successors.clear();
-    maybe_transfer_for_disk_space(ctx);
-  }
-}
-
-// Another voter may have free disk space. A voter that is short of space itself ignores TimeoutNow,
-// so the voters are tried in turn, repeatedly. Requests wait during a transfer, so the pause
-// between attempts lets the leader serve reads.
-void Raft::maybe_transfer_for_disk_space(StepContext& ctx) {
-  if (!is_leader() || disk_space_ == DiskSpace::enough || is_transferring() ||
-      ctx.now.mono < leader_state().successor_search_due) {
-    return;
-  }
-  Leader& leader = leader_state();
-  leader.successor_search_due = ctx.now.mono + 10 * options_.election_timeout;
-  std::optional<NodeId> next = best_successor(ctx.now.mono, leader.tried_successors);
-  if (!next) {
-    leader.tried_successors.clear();
-    next = best_successor(ctx.now.mono, {});
-  }
-  if (next) {
-    leader.tried_successors.insert(*next);
-    transfer_leadership(ctx, next);
-  }
 }
 
 // Thesis §3.10. The transfer is aborted after an election timeout, so that an unresponsive
@@ -368,7 +320,7 @@ void Raft::advance_transfer(StepContext& ctx) {
   if (!transfer.timeout_now_sent && peer->second.match() == log_.last_index()) {
     transfer.timeout_now_sent = true;
     recorder_.record(ctx, event::LeadershipTransfer{.to = transfer.to, .phase = "ordered"});
-    send(ctx, transfer.to, TimeoutNow{}, false);
+    send(ctx, transfer.to, TimeoutNow{}, Delivery::immediate);
   }
 }
 

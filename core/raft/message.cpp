@@ -114,7 +114,7 @@ void write_body(ByteWriter& out, const AppendReply& reply) {
 
   // The flag is omitted if it is false.
   if (reply.lacks_space) {
-    out.boolean(true);
+    out.boolean(/*value=*/true);
   }
 }
 

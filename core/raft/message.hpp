@@ -46,7 +46,7 @@ struct AppendReply {
   Term hint_term;
   std::uint64_t round = 0;  // Echoes AppendRequest::round.
   // If the sender knows that its data directory was rolled back to an older copy, the incarnation
-  // (process start) that the copy lacks (core/raft/incarnations.cpp). Otherwise 0.
+  // (process start) that the copy lacks (rollback_records.hpp). Otherwise 0.
   Incarnation lost_incarnation{};
   // The bytes of entries per second that the sender can sustain (Raft::set_write_rate()).
   std::uint64_t write_rate = unlimited_rate;
@@ -92,7 +92,7 @@ struct VoteRequest {
   Index last_index;  // The index of the candidate's last entry.
   Term last_term;    // The term of that entry.
   // True if the candidate needs the votes of all voters, so that rolled-back servers may vote too
-  // (incarnations.cpp).
+  // (rollback_records.hpp).
   bool unanimous = false;
 };
 

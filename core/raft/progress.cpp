@@ -68,8 +68,8 @@ bool Progress::on_rejected(Index prev, Index hint, std::uint64_t request_round) 
   return true;
 }
 
-void Progress::fence() {
-  fenced_ = true;
+void Progress::quarantine() {
+  quarantined_ = true;
   match_ = {};
   if (state_ != State::snapshot) {
     state_ = State::probe;

@@ -80,20 +80,17 @@ Raft::Raft(const Identity& identity,
     : self_(identity.node),
       storage_id_(identity.storage_id),
       incarnation_(identity.incarnation),
-      incarnations_(identity.incarnations),
-      peer_incarnations_(std::move(recovered.peer_incarnations)),
-      lost_incarnation_(recovered.lost_incarnation),
-      damaged_incarnation_(recovered.damaged_incarnation),
-      recovered_commit_(recovered.commit),
       options_(options),
       commands_(commands),
       recorder_(recorder),
       random_(seed_for(identity, options)),
+      rollbacks_(identity, recovered),
+      disk_(options),
       hard_state_(std::move(recovered.hard_state)),
       log_(recovered.base, std::move(recovered.entries)),
+      commit_(snapshot.position.index),
       configurations_{
           {snapshot.configuration_index, std::move(snapshot.configuration), "bootstrap"}},
-      commit_(snapshot.position.index),
       persisted_(log_.last_index()),
       snapshot_(snapshot.position),
       compact_to_(log_.compaction_limit(
@@ -128,19 +125,17 @@ void Raft::tick(StepContext& ctx) {
         leader_state().transfer->timeout_now_sent = false;
       }
       send_heartbeats(ctx);
-      readmit_fenced_members(ctx);
+      readmit_members(ctx);
       promote_learners(ctx);
       check_unreachable_voters(ctx);
     }
     return;
   }
-  if (vote_notice_due_ && ctx.now.mono >= *vote_notice_due_) {
-    report_pending_vote(ctx);
-  }
+  report_pending_vote(ctx);
   if (ctx.now.mono < election_due_) {
     return;
   }
-  if (!can_campaign() || vote_pending_since_) {
+  if (!can_campaign() || disk_.is_hard_state_pending()) {
     reset_election_timer(ctx.now.mono);
     return;
   }
@@ -148,7 +143,7 @@ void Raft::tick(StepContext& ctx) {
       ctx,
       event::TimerFire{.timer = "election",
                        .waited_us = (ctx.now.mono - election_timer_start_).count()});
-  start_pre_vote(ctx, "election-timeout");
+  start_pre_vote(ctx);
 }
 
 bool Raft::receive(StepContext& ctx, const ReceivedMessage& received) {
@@ -171,12 +166,13 @@ bool Raft::receive(StepContext& ctx, const ReceivedMessage& received) {
   }
   record_receive(ctx, message, resets_timer);
   const auto* vote_request = std::get_if<VoteRequest>(&message.body);
-  if (vote_request != nullptr && !vote_request->transfer && message.from != leader_ &&
-      leader_is_alive(ctx.now.mono)) {
-    reject_vote_leader_alive(ctx, message, *vote_request);
+  if (vote_request != nullptr && would_disrupt_leader(message.from, *vote_request, ctx.now.mono)) {
+    // The candidate's term is not adopted, and the reply carries this server's own.
+    answer_vote_request(ctx, message, *vote_request, VoteRejection::leader_alive);
     return true;
   }
-  if (!check_term(ctx, message) || is_reply_from_old_incarnation(message)) {
+  if (!check_term(ctx, message) ||
+      rollbacks_.is_reply_from_old_incarnation(message, configuration())) {
     return true;
   }
   std::visit(Overloaded{
@@ -200,71 +196,77 @@ bool Raft::receive(StepContext& ctx, const ReceivedMessage& received) {
   return true;
 }
 
+// Figure 2: a server adopts a higher term and becomes a follower, and rejects a request with a
+// lower one.
+//
 // A stale request gets an empty reply that carries only the current term. The sender may be the
 // leader again by the time the reply arrives, and would mistake an echoed round or index for a
 // reply in its new term. Stale replies are dropped, because a vote or acknowledgment holds only for
 // its own term. A stale VoteRequest is rejected by its own handler.
 bool Raft::check_term(StepContext& ctx, const Message& message) {
   if (message.term > term()) {
-    adopt_term(ctx, message.term, "message");
+    adopt_term(ctx, message.term);
     return true;
   }
   if (message.term == term()) {
     return true;
   }
   if (std::holds_alternative<AppendRequest>(message.body)) {
-    send(ctx, message.from, AppendReply{}, true);
+    send(ctx, message.from, AppendReply{}, Delivery::after_fsync);
   }
   if (std::holds_alternative<InstallSnapshotRequest>(message.body)) {
-    send(ctx, message.from, InstallSnapshotReply{}, true);
+    send(ctx, message.from, InstallSnapshotReply{}, Delivery::after_fsync);
   }
   return std::holds_alternative<VoteRequest>(message.body);
 }
 
-void Raft::adopt_term(StepContext& ctx, Term term, std::string_view reason) {
-  ensure(term > hard_state_.term, "terms only increase");
-  const Term old_term = std::exchange(hard_state_.term, term);
-  hard_state_.vote.reset();
+void Raft::adopt_term(StepContext& ctx, Term term) {
+  enter_term(ctx, {.term = term, .vote = std::nullopt}, Reason::higher_term);
+  become_follower(ctx, Reason::higher_term);
+}
+
+void Raft::enter_term(StepContext& ctx, HardState next, Reason reason) {
+  ensure(next.term > term(), "terms only increase");
+  const Term old_term = term();
+  hard_state_ = std::move(next);
   matched_ = {};
-  echoed_round_ = 0;
-  vote_notice_due_.reset();
   leader_.reset();
   last_leader_contact_.reset();
-  recorder_.set_term(term);
-  recorder_.record(ctx, event::TermChange{.from = old_term, .to = term, .reason = reason});
+  disk_.on_new_term();
+  recorder_.set_term(term());
+  recorder_.record(ctx, event::TermChange{.from = old_term, .to = term(), .reason = reason});
   save_hard_state(ctx);
-  become_follower(ctx, reason);
 }
 
 void Raft::save_hard_state(StepContext& ctx) {
   ctx.out.write.hard_state = hard_state_;
-  vote_pending_since_ = ctx.now.mono;
-  write_pending_since_ = write_pending_since_.value_or(ctx.now.mono);
+  disk_.on_hard_state_queued(ctx.now.mono);
   recorder_.record(
       ctx, event::HardStatePersist{.term = hard_state_.term, .voted_for = hard_state_.vote});
 }
 
 // The vote of the current term must not be cleared, or this server could vote twice in one term.
-void Raft::become_follower(StepContext& ctx, std::string_view reason) {
+void Raft::become_follower(StepContext& ctx, Reason reason) {
   const RaftRole old_role = role();
   if (old_role == RaftRole::follower) {
     return;
   }
   if (old_role == RaftRole::leader) {
     leader_.reset();
+    rollbacks_.revoke_pardons();
     reset_election_timer(ctx.now.mono);
   }
   role_ = Follower{};
-  record_role_change(ctx, name_of(old_role), reason);
+  record_role_change(ctx, old_role, reason);
 }
 
 void Raft::record_role_change(StepContext& ctx,
-                              std::string_view from,
-                              std::string_view reason,
+                              RaftRole from,
+                              Reason reason,
                               const std::set<NodeId>& votes) {
   recorder_.record(ctx,
                    event::RoleChange{.from = from,
-                                     .to = name_of(role()),
+                                     .to = role(),
                                      .reason = reason,
                                      .last = log_.last_position(),
                                      .commit = commit_,
@@ -274,7 +276,7 @@ void Raft::record_role_change(StepContext& ctx,
 
 void Raft::on_leader_contact(StepContext& ctx, const NodeId& leader) {
   ensure(!is_leader(), "a term has at most one leader");
-  become_follower(ctx, "leader-seen");
+  become_follower(ctx, Reason::leader_seen);
   last_leader_contact_ = ctx.now.mono;
   repeat_overdue_read_request(ctx.now.mono);
   if (leader_ != leader) {
@@ -294,11 +296,10 @@ void Raft::on_persisted(StepContext& ctx, const Persisted& written) {
   }
   // An earlier write of this term, without the vote, has completed. The vote is still pending.
   const bool vote_follows = written.without_vote && hard_state_.vote;
-  if (vote_pending_since_ && written.hard_state_term == term() && !vote_follows) {
-    on_vote_persisted(ctx);
+  if (written.hard_state_term == term() && !vote_follows) {
+    on_hard_state_persisted(ctx.now.mono);
   }
-  const bool more_to_write = vote_pending_since_ || persisted_ < log_.last_index();
-  write_pending_since_ = more_to_write ? std::optional(ctx.now.mono) : std::nullopt;
+  disk_.on_write_completed(ctx.now.mono, persisted_ < log_.last_index());
   if (auto* candidate = std::get_if<Candidate>(&role_);
       candidate != nullptr && written.hard_state_term == term() && hard_state_.vote == self_) {
     candidate->granted.insert(self_);
@@ -321,7 +322,7 @@ void Raft::on_peer_link_change(StepContext& ctx, const PeerLinkChange& link) {
       peer->second.become_probe();
       peer->second.link_broken = !link.up;
       if (link.up) {
-        send_append(ctx, peer->first, peer->second, false);
+        send_append(ctx, peer->first, peer->second, Contents::heartbeat);
       } else if (leader.active_read_round) {
         send_heartbeats(ctx);  // The read round may be waiting for this very peer.
       }
@@ -349,15 +350,9 @@ void Raft::on_message_arriving(StepContext& ctx, const MessageArriving& arriving
   }
 }
 
-void Raft::report_pending_request(StepContext& ctx, const NodeId& leader) {
-  if (disk_space_ != DiskSpace::none && !is_rolled_back()) {
-    send(ctx, leader, WriteInProgress{}, false);
-  }
-}
-
 Instant Raft::deadline() const {
   if (!is_leader()) {
-    return std::min(election_due_, vote_notice_due_.value_or(election_due_));
+    return std::min(election_due_, disk_.vote_notice_due().value_or(election_due_));
   }
   const Leader& leader = leader_state();
   Instant due = std::min(leader.heartbeat_due, leader.quorum_check_due);
@@ -391,14 +386,15 @@ Message Raft::make_message(StepContext& ctx, NodeId to, MessageBody&& body) {
           .body = std::move(body)};
 }
 
-void Raft::send(StepContext& ctx, NodeId to, MessageBody&& body, bool requires_persist) {
-  if (requires_persist && disk_space_ == DiskSpace::none) {
+void Raft::send(StepContext& ctx, NodeId to, MessageBody&& body, Delivery delivery) {
+  const bool waits = delivery == Delivery::after_fsync;
+  if (waits && disk_.is_full()) {
     return;  // The peer will retry. Queuing the message would use memory while the disk is full.
   }
   Message message = make_message(ctx, std::move(to), std::move(body));
   record_send(ctx, message);
-  (requires_persist ? ctx.out.messages_after_persist : ctx.out.messages)
-      .push_back(std::move(message));
+  std::vector<Message>& queue = waits ? ctx.out.messages_after_persist : ctx.out.messages;
+  queue.push_back(std::move(message));
 }
 
 void Raft::record_send(StepContext& ctx, const Message& message) {
@@ -419,7 +415,7 @@ void Raft::record_receive(StepContext& ctx, const Message& message, bool resets_
   std::string_view result = "ok";
   if (message.term < term()) {
     result = "stale-term";
-  } else if (is_reply_from_old_incarnation(message)) {
+  } else if (rollbacks_.is_reply_from_old_incarnation(message, configuration())) {
     result = "stale-incarnation";
   } else if (append != nullptr && log_.term_at(append->prev_index) != append->prev_term) {
     result = "mismatch";

@@ -5,12 +5,14 @@
 #include "core/cluster/configuration.hpp"
 #include "core/cluster/server_state.hpp"
 #include "core/event/recorder.hpp"
+#include "core/raft/disk_state.hpp"
 #include "core/raft/effects.hpp"
 #include "core/raft/leader_commit.hpp"
 #include "core/raft/log.hpp"
 #include "core/raft/message.hpp"
 #include "core/raft/options.hpp"
 #include "core/raft/progress.hpp"
+#include "core/raft/rollback_records.hpp"
 
 #include <map>
 #include <optional>
@@ -20,7 +22,8 @@
 #include <vector>
 
 // The Raft consensus algorithm, as a deterministic state machine without I/O. Section numbers (§)
-// refer to Ongaro's thesis, "Consensus: Bridging Theory and Practice" (2014).
+// refer to Ongaro's thesis, "Consensus: Bridging Theory and Practice" (2014), unless they name
+// the paper. docs/internals/raft.md maps each rule of the paper's Figure 2 to its function.
 //
 // Protocol. Servers agree on a log. Each term has at most one leader, because a server votes once
 // per term and persists its term and vote before it replies (§3.4). A server votes only for a
@@ -30,36 +33,71 @@
 // that share an entry share all earlier ones. An entry of the leader's own term is committed, along
 // with all earlier entries, once it is durable on a majority (§3.6.2).
 //
-// Extensions.
+// Rules that Figure 2 lacks, from the thesis.
 //   pre-vote        A server checks that it could win before it increments its term (§9.6), so a
-//                   partitioned server does not disrupt the cluster when it reconnects.
-//   check-quorum    A leader steps down after an election timeout without a majority (§6.2).
-//                   While a leader is alive, its followers reject vote requests (§4.2.3).
+//                   partitioned server does not disrupt the cluster when it reconnects. The
+//                   request carries the current term, which a receiver adopts like any other.
+//   check-quorum    A leader steps down after an election timeout without a majority (§6.2). It
+//                   waits longer if its election was slow.
+//   live leader     While a leader is alive, it and its followers reject vote requests, and do not
+//                   adopt their terms (§4.2.3). A transfer and the leader itself are exempt.
 //   no-op entry     A new leader appends one in order to commit entries of earlier terms (§6.4).
 //   conflict hints  A rejection says where the logs may agree: one round trip per term (§3.5).
 //   pipelining      The leader sends a window of AppendEntries without waiting for replies
-//                   (§10.2.2), in parallel with its own disk write (§10.2.1).
+//                   (§10.2.2), in parallel with its own disk write (§10.2.1). Its own entries, like
+//                   a candidate's own vote, count only once they are durable.
 //   ReadIndex       The leader records its commit index, confirms its leadership with a majority,
 //                   and serves the read once that index is applied (§6.4). No clocks are involved.
 //                   A follower or learner asks the leader for that index, and serves its own reads.
+//                   It also learns of commits from such replies.
 //   membership      One server changes at a time (§4.1), and only after a commit in the leader's
-//                   term (Ongaro 2015). New servers join as learners (§4.2.1).
+//                   term (Ongaro 2015). New servers join as learners (§4.2.1), and the leader
+//                   promotes them. A leader steps down once its own removal is committed (§4.2.2),
+//                   and until then a removed voter may campaign.
 //   snapshots       Entries that the snapshot on disk includes are compacted. A follower that needs
 //                   them receives a snapshot in chunks, and then the log after it (§5).
-//   incarnations    A server whose disk was rolled back to an older copy is detected, and excluded
-//                   from quorums until it has caught up as a learner (incarnations.cpp).
-//   transfer        The leader brings a successor up to date and makes it campaign (§3.10).
+//   transfer        The leader brings a successor up to date and makes it campaign (§3.10). A
+//                   successor that is unfit to lead refuses.
 //
-// Slow disks delay writes, but not the confirmation of reads, and cause no elections. A member
-// whose reply is waiting for its disk sends WriteInProgress, which confirms reads, counts for the
-// leader's quorum check and makes a candidate wait. While a server writes a term or a vote it does
-// not campaign, and if that write is slow it grants no pre-votes either.
+// graftd's own rules for a disk that was rolled back to an older copy (rollback_records.hpp). They
+// change who can become the leader.
+//   quarantine      A rolled-back server neither campaigns nor votes, and its votes and
+//                   acknowledgments do not count. That ends if its newer directory returns.
+//   readmission     The leader readmits such a server as a learner, which then casts no vote in
+//                   that term.
+//   unanimity       If no majority is intact, a candidate needs the votes of all voters. Then
+//                   rolled-back servers vote too, unless they have replaced a damaged log, or
+//                   hold a second history.
+//   pardons         The winner of such an election counts all voters again, without a demotion.
+//   wiped servers   A server with a new data directory is not the voter of the same name.
+//   old replies     A reply is ignored if its sender has restarted since.
+//   divergence      A follower acknowledges nothing to a leader whose log contradicts its committed
+//                   entries. A leader sends a peer no entries before that peer's handshake.
 //
-// Differences from the thesis. When the connection from the leader breaks, a follower stops
-// regarding the leader as alive and starts its pre-vote early; at worst that pre-vote is wasted. A
-// leader whose disk stalls steps down if the other voters are faster. A leader whose disk is full
-// transfers leadership. A server that cannot write at all drops the messages that depend on a
-// write. Joint consensus and leader leases are not implemented.
+// graftd's own rules for slow and full disks (disk_state.hpp).
+//   notices         A member whose reply is waiting for its disk sends WriteInProgress, which
+//                   confirms reads, counts for the quorum check and makes a candidate wait.
+//   pending vote    While a server writes a term or a vote it does not campaign, and if that write
+//                   is slow it grants no pre-votes either.
+//   stalled leader  A leader whose disk stalls steps down if the other voters are faster.
+//   full disk       A leader that is short of space transfers leadership. A server that cannot
+//                   write does not campaign, and drops the messages that depend on a write.
+//   write rates     Each follower reports how fast it can write, and the leader limits proposals.
+//
+// graftd's other rules.
+//   broken link     When the connection from the leader breaks, a follower stops regarding the
+//                   leader as alive and starts its pre-vote early. At worst, that is wasted.
+//   long messages   A message that is still arriving counts as contact with its sender.
+//   lost elections  A candidate that can no longer win becomes a follower at once. After a prompt
+//                   rejection, it retries within four heartbeat intervals.
+//   sole voter      The only voter campaigns without waiting for a timeout.
+//   nearest quorum  Most reads are confirmed only with the voters that have replied first.
+//   commit notices  An idle leader announces a commit without waiting for the next heartbeat.
+//   log hashes      Each entry has a hash of the log up to it, which a follower verifies.
+//   validation      Impossible messages and implausibly high terms are dropped; see below.
+//   silent voters   If so configured, the leader removes a voter that has long been unreachable.
+//
+// Joint consensus and leader leases are not implemented.
 //
 // Threat model. Members are trusted: Byzantine faults are not tolerated. A "forged" message is one
 // that no correct member sent. It may come from a non-member that can reach the peer port, from
@@ -77,10 +115,12 @@
 //   raft.cpp          construction, input dispatch, terms, roles, timers and sending
 //   election.cpp      pre-votes and votes
 //   replication.cpp   proposals, AppendEntries and the commit index
+// Its other files have only rules that Figure 2 lacks.
 //   read_index.cpp    linearizable reads
-//   membership.cpp    configuration changes; also check-quorum, leadership transfer and disk space
+//   membership.cpp    configuration changes, check-quorum and leadership transfer
 //   snapshot.cpp      log compaction, and the effect of a snapshot on the log
-//   incarnations.cpp  detection of disk rollbacks, and recovery from them
+//   incarnations.cpp  disks that were rolled back
+//   slow_disks.cpp    disks that are slow or full
 //   validation.cpp    rejection of invalid and forged messages
 
 namespace graftd::raft {
@@ -93,6 +133,9 @@ struct CommandInspector {
   // Describes an entry of any kind for the event stream.
   event::EntrySummary (*summarize)(const Entry& entry);
 };
+
+// How a server has learned that an entry is committed.
+enum class CommitSource : std::uint8_t { quorum, leader, snapshot };
 
 // One server's instance of the Raft protocol. The class does no I/O and reads no clock: a function
 // that takes a StepContext gets the current time from `ctx.now` and appends disk writes, messages
@@ -127,7 +170,7 @@ class Raft {
   void on_message_arriving(StepContext& ctx, const MessageArriving& arriving);
   // Handles a completed handshake. Persists the peer's incarnation (process start), and checks
   // whether the peer's data directory or this server's own was rolled back to an older copy. A
-  // rolled-back peer is excluded from quorums; see incarnations.cpp.
+  // rolled-back peer is excluded from quorums; see rollback_records.hpp.
   void on_peer_handshake(StepContext& ctx, const PeerHandshake& peer);
   // Returns the time at which tick() must be called next. Any input can change it.
   Instant deadline() const;
@@ -208,7 +251,7 @@ class Raft {
 
   // Sets the bytes of entries per second that this server can sustain, or unlimited_rate. A
   // follower reports the rate to the leader, which sends it no entries while the rate is 0.
-  void set_write_rate(std::uint64_t rate) { write_rate_ = rate; }
+  void set_write_rate(std::uint64_t rate) { disk_.set_write_rate(rate); }
 
   bool is_leader() const { return std::holds_alternative<Leader>(role_); }
 
@@ -253,7 +296,7 @@ class Raft {
   void set_takeover(Takeover takeover) { takeover_ = takeover; }
 
   // Returns the value last passed to set_disk_space(); initially `enough`.
-  DiskSpace disk_space() const { return disk_space_; }
+  DiskSpace disk_space() const { return disk_.space(); }
 
   // Like disk_space(), but at best `low` if a commit needs a voter whose space is low. Once such a
   // voter's disk were full, not even a delete could commit. Leader only.
@@ -261,15 +304,13 @@ class Raft {
 
   // Returns true if a write has been waiting for the disk for more than
   // Options::disk_stall_timeout.
-  bool is_disk_stalled(Instant now) const {
-    return write_pending_since_ && now - *write_pending_since_ > options_.disk_stall_timeout;
-  }
+  bool is_disk_stalled(Instant now) const { return disk_.is_stalled(now); }
 
   Term term() const { return hard_state_.term; }
 
   // Returns true if a peer has reported that this server's data directory was rolled back (replaced
   // by an older copy), and no leader has yet readmitted this server by making it a learner.
-  // Meanwhile this server neither votes nor campaigns. See incarnations.cpp.
+  // Meanwhile this server neither votes nor campaigns. See rollback_records.hpp.
   bool is_rolled_back() const;
   // Returns the index of an entry that the leader's committed log contradicts, or 0. The entry is
   // committed too, or differs from the leader's although their terms are equal. This can happen
@@ -415,19 +456,38 @@ class Raft {
   void record_send(StepContext& ctx, const Message& message);
 
  private:
+  using Reason = event::RoleChangeReason;
+  using VoteRejection = event::VoteRejection;
+
+  // When a message leaves this server.
+  enum class Delivery : std::uint8_t {
+    immediate,
+    // Once all writes so far are durable, because the message reports a term, a vote or an entry.
+    // The message is dropped if the disk is full.
+    after_fsync,
+  };
+
+  // Why votes are requested. A transfer is an election that the leader has asked for.
+  enum class Campaign : std::uint8_t { pre_vote, election, transfer };
+
+  // The votes that a candidate needs. It is `unanimous` only if no majority has intact disks.
+  enum class Majority : std::uint8_t { simple, unanimous };
+
+  // What an AppendEntries request may carry.
+  enum class Contents : std::uint8_t { heartbeat, entries };
+
+  // The voters that have granted and rejected a vote or a pre-vote so far.
+  struct Votes {
+    Majority needed = Majority::simple;
+    std::set<NodeId> granted{};  // Includes a candidate itself only once its own vote is durable.
+    std::set<NodeId> rejected{};
+  };
+
   struct Follower {};
 
-  // The voters that have granted and rejected the pre-vote so far.
-  struct PreCandidate {
-    std::set<NodeId> granted;
-    std::set<NodeId> rejected;
-  };
+  struct PreCandidate : Votes {};
 
-  // The voters that have granted and rejected the vote so far.
-  struct Candidate {
-    std::set<NodeId> granted;  // Includes this server only once its own vote is durable.
-    std::set<NodeId> rejected;
-  };
+  struct Candidate : Votes {};
 
   // A leadership transfer in progress.
   struct LeadershipTransfer {
@@ -449,8 +509,9 @@ class Raft {
 
   // The state that exists only while this server is the leader.
   struct Leader {
-    std::map<NodeId, Progress> peers;  // All other members, including learners.
-    Index noop_index;                  // The index of the no-op entry that began this term.
+    // nextIndex and matchIndex of all other members, including learners.
+    std::map<NodeId, Progress> peers;
+    Index noop_index;  // The index of the no-op entry that began this term.
     Instant elected_at;
     // The interval of the quorum check, and how long a follower may be silent and still count. It
     // is the election timeout, or longer if the election was slow.
@@ -464,9 +525,6 @@ class Raft {
     std::optional<ReadRound> active_read_round;
     bool next_read_asks_all = false;  // See send_heartbeats_to_quorum().
     std::optional<LeadershipTransfer> transfer;
-    // After a unanimous election: the incarnation in which each voter voted. Rollbacks of earlier
-    // incarnations fence no voter in this term.
-    std::map<NodeId, Incarnation> pardons;
     // When a leader that is short of disk space may next try to transfer leadership.
     Instant successor_search_due;
     std::set<NodeId> tried_successors;  // The voters that such transfers have already tried.
@@ -483,18 +541,17 @@ class Raft {
   //
   // Returns false if the term rules (§3.3) leave nothing to do for the message.
   bool check_term(StepContext& ctx, const Message& message);
-  void adopt_term(StepContext& ctx, Term term, std::string_view reason);
+  void adopt_term(StepContext& ctx, Term term);
+  void enter_term(StepContext& ctx, HardState next, Reason reason);
   void save_hard_state(StepContext& ctx);
-  void become_follower(StepContext& ctx, std::string_view reason);
+  void become_follower(StepContext& ctx, Reason reason);
   void record_role_change(StepContext& ctx,
-                          std::string_view from,
-                          std::string_view reason,
+                          RaftRole from,
+                          Reason reason,
                           const std::set<NodeId>& votes = {});
   void on_leader_contact(StepContext& ctx, const NodeId& leader);
   void reset_election_timer(Instant now);
-  // With `requires_persist`, the message waits until all writes so far are durable, and is dropped
-  // if the disk is full.
-  void send(StepContext& ctx, NodeId to, MessageBody&& body, bool requires_persist);
+  void send(StepContext& ctx, NodeId to, MessageBody&& body, Delivery delivery);
   void record_receive(StepContext& ctx, const Message& message, bool resets_timer);
 
   // Requires: is_leader().
@@ -522,101 +579,58 @@ class Raft {
     }
   }
 
-  // ---- Rolled-back data directories (incarnations.cpp) ----
-  //
-  // A rollback is harmless if the server was added or readmitted after the lost `incarnation`.
-  bool is_superseded(const NodeId& server, Incarnation incarnation) const;
-  // A member that was rolled back is excluded from quorums until it is readmitted.
-  bool is_fenced(const NodeId& peer) const;
-  bool is_pardoned(const NodeId& peer) const;
-  void pardon_voters(Leader& leader);
-  void readmit_pardoned_members(StepContext& ctx);
-  bool has_intact_quorum() const;
-  bool is_reply_from_old_incarnation(const Message& message) const;
-  // Returns false if the table is full and all its records belong to members.
-  bool make_capacity(PeerIncarnations& incarnations) const;
-  void save_peer_incarnation(StepContext& ctx,
-                             const NodeId& peer,
-                             const PeerIncarnation& incarnation);
-  void on_own_rollback(StepContext& ctx, const NodeId& from, Incarnation incarnation);
-  bool detect_divergence(StepContext& ctx, const NodeId& leader, const AppendRequest& request);
-  void maybe_unfence(const PeerHandshake& peer);
-  void fence(StepContext& ctx, const NodeId& peer, Rollback rollback, std::string_view reason);
-  // A fenced member returns as a learner with a higher Member::min_incarnation, which voids its
-  // earlier votes and acknowledgments.
-  void readmit_fenced_members(StepContext& ctx);
-  void spend_vote_on_readmission(StepContext& ctx, const Configuration& old);
-  void save_member_incarnations(StepContext& ctx);
-
-  // ---- Validation of untrusted messages (validation.cpp) ----
-  //
-  // Returns why no correct server can have sent `message`, or an empty string.
-  std::string_view validate_message(const Message& message) const;
-  bool reject_implausible_term(StepContext& ctx, const ReceivedMessage& received);
-
   // ---- Elections (election.cpp) ----
-  //
-  // Decides whether vote requests are rejected, and is stricter than has_live_leader().
-  bool leader_is_alive(Instant now) const;
-  bool is_self_voter(const Configuration& configuration) const;
   bool can_campaign() const;
+  bool is_self_voter(const Configuration& configuration) const;
+  void start_pre_vote(StepContext& ctx);
   void set_campaign_timer(Instant now);
-  void report_pending_vote(StepContext& ctx);
-  void on_vote_persisted(StepContext& ctx);
-  void start_pre_vote(StepContext& ctx, std::string_view reason);
-  void start_election(StepContext& ctx, bool transfer, std::string_view reason);
-  void request_votes(StepContext& ctx, bool pre_vote, bool transfer);
+  void on_timeout_now(StepContext& ctx, const Message& message);
+  bool accepts_transfer() const;
+  void start_election(StepContext& ctx, Campaign campaign, Majority needed);
+  void request_votes(StepContext& ctx, Campaign campaign, Majority needed);
+  bool would_disrupt_leader(const NodeId& candidate, const VoteRequest& request, Instant now) const;
+  void on_vote_request(StepContext& ctx, const Message& message, const VoteRequest& request);
+  VoteRejection decide_vote(const Message& message, const VoteRequest& request, Instant now) const;
+  bool is_log_up_to_date(const VoteRequest& candidate) const;
+  std::optional<VoteRejection> find_obstacle_to_voting(const VoteRequest& request,
+                                                       Instant now) const;
+  void answer_vote_request(StepContext& ctx,
+                           const Message& message,
+                           const VoteRequest& request,
+                           VoteRejection rejection);
+  void on_vote_reply(StepContext& ctx, const Message& message, const VoteReply& reply);
+  // Returns true if the vote counts as granted.
+  bool add_vote(Votes& votes, const NodeId& voter, const VoteReply& reply) const;
   void count_pre_votes(StepContext& ctx);
   void count_votes(StepContext& ctx);
+  VoteOutcome tally_among_voters(const Votes& votes) const;
   void become_leader(StepContext& ctx);
-  // Returns an empty string if the vote can be granted.
-  std::string_view vote_rejection_reason(const Message& message,
-                                         const VoteRequest& request,
-                                         Instant now) const;
-  void on_vote_request(StepContext& ctx, const Message& message, const VoteRequest& request);
-  void reject_vote_leader_alive(StepContext& ctx,
-                                const Message& message,
-                                const VoteRequest& request);
-  void on_vote_reply(StepContext& ctx, const Message& message, const VoteReply& reply);
-  void on_timeout_now(StepContext& ctx, const Message& message);
-  VoteOutcome tally_among_voters(const std::set<NodeId>& granted,
-                                 const std::set<NodeId>& rejected) const;
+  // Decides whether vote requests are rejected, and is stricter than has_live_leader().
+  bool leader_is_alive(Instant now) const;
 
   // ---- Log replication (replication.cpp) ----
-  void append_as_leader(StepContext& ctx,
-                        Payload payload,
-                        const std::string& op_id,
-                        std::string_view source);
+  void append_as_leader(StepContext& ctx, Payload payload, const std::string& op_id);
   void store_entry(StepContext& ctx, Entry entry);
   void replicate(StepContext& ctx);
   void replicate_to(StepContext& ctx, const NodeId& peer, Progress& progress);
   AppendRequest heartbeat_after(const Position& prev) const;
-  void send_append(StepContext& ctx, const NodeId& peer, Progress& progress, bool with_entries);
+  void send_append(StepContext& ctx, const NodeId& peer, Progress& progress, Contents contents);
   bool needs_commit_notice(const Progress& progress) const;
   void announce_commit(StepContext& ctx);
   void send_heartbeats(StepContext& ctx);
   void send_heartbeat(StepContext& ctx, const NodeId& peer, Progress& progress);
   void on_append_request(StepContext& ctx, const Message& message, const AppendRequest& request);
-  void accept_entries(StepContext& ctx, const AppendRequest& request);
-  bool verify_log_hashes(const AppendRequest& request) const;
-  bool is_decodable(const Entry& entry) const;
-  bool is_durable(Index match) const;
+  bool has_previous_entry(const AppendRequest& request) const;
   void reply_to_append(StepContext& ctx, const NodeId& leader, AppendReply reply);
-  void announce_delayed_reply(StepContext& ctx, const NodeId& leader, std::uint64_t round);
-  void on_write_in_progress(StepContext& ctx,
-                            const Message& message,
-                            const WriteInProgress& notice);
+  void accept_entries(StepContext& ctx, const AppendRequest& request);
   void truncate_log(StepContext& ctx, Index from);
   // Returns null if this server is not the leader or `peer` is not another member.
   Progress* mark_contact(const StepContext& ctx, const NodeId& peer);
   void on_append_reply(StepContext& ctx, const Message& message, const AppendReply& reply);
   // The leader steps down if this commits its own removal, so the caller must check its role again.
   void advance_commit_by_quorum(StepContext& ctx);
-  void advance_commit(StepContext& ctx, Index to, std::string_view source);
-  void record_append(StepContext& ctx,
-                     Position prev,
-                     const std::string& op_id,
-                     std::string_view source);
+  void advance_commit(StepContext& ctx, Index to, CommitSource source);
+  void record_append(StepContext& ctx, Position prev, const std::string& op_id);
   void record_progress(StepContext& ctx, const NodeId& peer, const Progress& progress);
 
   // ---- Snapshots (snapshot.cpp) ----
@@ -644,59 +658,84 @@ class Raft {
   void update_peer_progress(StepContext& ctx, const Configuration& old);
   void promote_learners(StepContext& ctx);
   void check_unreachable_voters(StepContext& ctx);
-  // Requires: a write is pending.
-  bool has_faster_quorum(Instant now) const;
   void check_quorum(StepContext& ctx);
   void advance_transfer(StepContext& ctx);
   std::optional<NodeId> best_successor(Instant now, const std::set<NodeId>& except) const;
+
+  // ---- Rolled-back disks (incarnations.cpp) ----
+  bool is_quarantined(const NodeId& peer) const;
+  void save_member_incarnations(StepContext& ctx);
+  void on_own_rollback(StepContext& ctx, const NodeId& reporter);
+  void detect_follower_rollback(StepContext& ctx,
+                                const Message& message,
+                                const AppendReply& reply,
+                                const Progress& progress);
+  // Returns true if the request must be ignored.
+  bool detect_divergence(StepContext& ctx, const NodeId& leader, const AppendRequest& request);
+  void quarantine(StepContext& ctx, const NodeId& peer, const Rollback& rollback);
+  void quarantine_or_pardon_peers(Majority won_by);
+  void restart_replication_to(const NodeId& peer);
+  // Returns true if this server must refuse its vote, because of what its disk may have lost.
+  bool may_have_forgotten(const VoteRequest& request) const;
+  void readmit_members(StepContext& ctx);
+  void readmit_pardoned_members(StepContext& ctx);
+  void readmit_quarantined_member(StepContext& ctx);
+  void spend_vote_on_readmission(StepContext& ctx, const Configuration& old);
+
+  // ---- Slow and full disks (slow_disks.cpp) ----
+  bool may_send_notices() const;
+  void report_pending_vote(StepContext& ctx);
+  void report_pending_reply(StepContext& ctx, const NodeId& leader, const AppendReply& reply);
+  void on_write_in_progress(StepContext& ctx,
+                            const Message& message,
+                            const WriteInProgress& notice);
+  void on_hard_state_persisted(Instant now);
+  bool must_yield_to_faster_disks(Instant now) const;
   void maybe_transfer_for_disk_space(StepContext& ctx);
+
+  // ---- Validation of untrusted messages (validation.cpp) ----
+  //
+  // Returns why no correct server can have sent `message`, or an empty string.
+  std::string_view validate_message(const Message& message) const;
+  // These two return true if the message must be ignored.
+  bool reject_implausible_term(StepContext& ctx, const ReceivedMessage& received);
+  bool reject_invalid_entries(StepContext& ctx,
+                              const Message& message,
+                              const AppendRequest& request);
+  bool verify_log_hashes(const AppendRequest& request) const;
+  bool is_decodable(const Entry& entry) const;
 
   NodeId self_;
   StorageId storage_id_;
   Incarnation incarnation_;
-  std::vector<Incarnation> incarnations_;  // This directory's history, newest first.
-  PeerIncarnations peer_incarnations_;     // The latest of each peer, as persisted.
-  std::map<NodeId, Rollback> rollbacks_;   // The peers that were found to be rolled back.
-  PeerIncarnations handshakes_;            // The latest handshake of each peer; not persisted.
-  bool needs_all_votes_ = false;           // The current pre-vote or election is unanimous.
-  Incarnation lost_incarnation_{};     // The incarnation that this server's disk has lost, or 0.
-  Incarnation damaged_incarnation_{};  // See RecoveredLog.
-  Index disputed_;                     // See disputed_index().
-  const Index recovered_commit_;       // See RecoveredLog::commit.
   const Options& options_;
   CommandInspector commands_;
   event::Recorder& recorder_;
   Random random_;
+  RollbackRecords rollbacks_;
+  DiskState disk_;
+  Takeover takeover_ = Takeover::with_enough_space;
 
-  HardState hard_state_;
+  // The state of Figure 2. lastApplied is in core/replica.
+  HardState hard_state_;  // currentTerm and votedFor
   Log log_;
+  Index commit_;  // commitIndex
+  std::variant<Follower, PreCandidate, Candidate, Leader> role_;
+
   // The latest committed configuration, followed by the uncommitted ones. The last one is current.
   // Never empty.
   std::vector<ConfigurationEntry> configurations_;
-  Index commit_;
   Index matched_;      // The log is known to match the current leader's up to this index.
   Index persisted_;    // The log is durable up to this index.
   Position snapshot_;  // The last entry that the snapshot on disk includes.
   Index compact_to_;   // The index that compact() works toward, one batch at a time.
   std::uint64_t uncommitted_bytes_ = 0;
-  DiskSpace disk_space_ = DiskSpace::enough;
-  Takeover takeover_ = Takeover::with_enough_space;
-  std::uint64_t write_rate_ = unlimited_rate;
 
-  std::variant<Follower, PreCandidate, Candidate, Leader> role_;
   std::optional<NodeId> leader_;                // The leader of the current term, once known.
   std::optional<Instant> last_leader_contact_;  // nullopt if no leader is presumed alive.
   LeaderCommitTracker leader_commit_;
-  // The newest heartbeat round of this term that was echoed without a wait for the disk.
-  std::uint64_t echoed_round_ = 0;
   Instant election_due_;
   Instant election_timer_start_;  // When the election timer was last restarted.
-  // Since when the term or vote has been waiting to become durable; nullopt if both are durable.
-  std::optional<Instant> vote_pending_since_;
-  // Since when the disk has been busy without finishing a write; nullopt if it is idle.
-  std::optional<Instant> write_pending_since_;
-  // When to send the next WriteInProgress to the candidate that this server voted for.
-  std::optional<Instant> vote_notice_due_;
 
   // The number of invalid messages from each sender. Only the first one is logged.
   std::map<NodeId, std::uint64_t> rejected_by_sender_;

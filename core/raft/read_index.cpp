@@ -117,7 +117,10 @@ void Raft::confirm_reads(StepContext& ctx) {
   }
   add_confirmed_reads(confirmed.last_read, confirmed.index);
   for (const auto& [peer, request] : confirmed.peer_reads) {
-    send(ctx, peer, ReadIndexReply{request.first, request.second, confirmed.index}, false);
+    send(ctx,
+         peer,
+         ReadIndexReply{request.first, request.second, confirmed.index},
+         Delivery::immediate);
   }
   start_read_round(ctx);
 }
@@ -136,7 +139,7 @@ void Raft::send_read_request(StepContext& ctx) {
   recorder_.begin_step(std::exchange(batch_cause_, 0));
   last_requested_read_ = last_read_;
   read_requested_at_ = ctx.now.mono;
-  send(ctx, *leader_, ReadIndexRequest{last_read_}, false);
+  send(ctx, *leader_, ReadIndexRequest{last_read_}, Delivery::immediate);
 }
 
 void Raft::repeat_overdue_read_request(Instant now) {
@@ -156,7 +159,7 @@ void Raft::on_read_reply(StepContext& ctx, const Message& message, const ReadInd
   }
   // The leader's entries from the read index on have the current term. A server that has committed
   // other entries there has diverged (see disputed_index()), and its state is not the cluster's.
-  if (disputed_ != Index{} || (reply.index <= commit_ && log_.term_at(commit_) != term())) {
+  if (disputed_index() != Index{} || (reply.index <= commit_ && log_.term_at(commit_) != term())) {
     return;
   }
   learn_commit(ctx, reply.index);

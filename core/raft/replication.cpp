@@ -3,8 +3,9 @@
 #include "core/raft/raft.hpp"
 
 #include <algorithm>
-#include <functional>
 #include <utility>
+
+// Log replication: §5.3 and §5.4.2 of the paper.
 
 namespace graftd::raft {
 
@@ -22,6 +23,18 @@ std::string_view state_name(Progress::State state) {
   return "";
 }
 
+std::string_view source_name(CommitSource source) {
+  switch (source) {
+    case CommitSource::quorum:
+      return "quorum";
+    case CommitSource::leader:
+      return "leader";
+    case CommitSource::snapshot:
+      return "snapshot";
+  }
+  return "";
+}
+
 std::uint64_t total_bytes(const std::vector<Entry>& entries) {
   std::uint64_t bytes = 0;
   for (const Entry& entry : entries) {
@@ -32,8 +45,11 @@ std::uint64_t total_bytes(const std::vector<Entry>& entries) {
 
 }  // namespace
 
+// ---- The leader sends ----
+
+// Figure 2, Leaders: append a client's command to the local log.
 Position Raft::propose(StepContext& ctx, Payload payload, const std::string& op_id) {
-  append_as_leader(ctx, std::move(payload), op_id, "propose");
+  append_as_leader(ctx, std::move(payload), op_id);
   leader_state().has_unsent_proposals = true;
   batch_cause_ = recorder_.cause();
   return log_.last_position();
@@ -65,57 +81,7 @@ bool Raft::needs_batch_end() const {
                              [this](const auto& peer) { return needs_commit_notice(peer.second); });
 }
 
-DiskSpace Raft::quorum_disk_space(Instant now) const {
-  if (disk_space_ != DiskSpace::enough ||
-      std::ranges::none_of(leader_state().peers,
-                           [](const auto& peer) { return peer.second.lacks_space; })) {
-    return disk_space_;
-  }
-  std::size_t voters = 0;
-  std::size_t active = 0;
-  std::size_t with_space = 0;
-  for_each_voter([&](const Progress* peer) {
-    ++voters;
-    if (peer == nullptr ||
-        (peer->state() == Progress::State::replicate && peer->quorum_match() == peer->match() &&
-         peer->last_contact && now - *peer->last_contact < options_.election_timeout)) {
-      ++active;
-      with_space += peer != nullptr && peer->lacks_space ? 0 : 1;
-    }
-  });
-  return with_space < std::min(active, quorum_size(voters)) ? DiskSpace::low : DiskSpace::enough;
-}
-
-std::uint64_t Raft::sustainable_write_rate(Instant now, std::uint64_t minority_rate_min) const {
-  std::uint64_t rate = write_rate_;
-  if (std::ranges::all_of(leader_state().peers, [](const auto& peer) {
-        return peer.second.write_rate == unlimited_rate;
-      })) {
-    return rate;
-  }
-  std::size_t voters = 0;
-  std::vector<std::uint64_t> rates;
-  for_each_voter([&](const Progress* peer) {
-    ++voters;
-    if (peer == nullptr) {
-      rates.push_back(write_rate_);
-    } else if (peer->state() == Progress::State::replicate && peer->last_contact &&
-               now - *peer->last_contact < options_.election_timeout) {
-      rates.push_back(peer->write_rate);
-      if (peer->write_rate > 0) {
-        rate = std::min(rate, std::max(peer->write_rate, minority_rate_min));
-      }
-    }
-  });
-  std::ranges::sort(rates, std::greater());
-  const std::size_t needed = std::min(quorum_size(voters), rates.size());
-  return needed == 0 ? rate : std::min(rate, rates[needed - 1]);
-}
-
-void Raft::append_as_leader(StepContext& ctx,
-                            Payload payload,
-                            const std::string& op_id,
-                            std::string_view source) {
+void Raft::append_as_leader(StepContext& ctx, Payload payload, const std::string& op_id) {
   ensure(is_leader(), "only a leader creates entries");
   const Position prev = log_.last_position();
   const auto log_hash = next_log_hash(prev.log_hash, term(), payload);
@@ -124,24 +90,22 @@ void Raft::append_as_leader(StepContext& ctx,
               .log_hash = log_hash,
               .payload = std::move(payload)};
   store_entry(ctx, std::move(entry));
-  record_append(ctx, prev, op_id, source);
+  record_append(ctx, prev, op_id);
 }
 
 void Raft::store_entry(StepContext& ctx, Entry entry) {
-  write_pending_since_ = write_pending_since_.value_or(ctx.now.mono);
+  disk_.on_entry_queued(ctx.now.mono);
   uncommitted_bytes_ += approximate_bytes(entry);
   ctx.out.write.entries.push_back(entry);
   ctx.out.write.commit = commit_;
   log_.append(std::move(entry));
 }
 
-void Raft::record_append(StepContext& ctx,
-                         Position prev,
-                         const std::string& op_id,
-                         std::string_view source) {
+void Raft::record_append(StepContext& ctx, Position prev, const std::string& op_id) {
   if (!recorder_.is_full_trace()) {
     return;
   }
+  const std::string_view source = is_leader() ? "propose" : "leader";
   event::LogAppend appended{
       .first = prev.index.next(), .prev_log_hash = prev.log_hash, .entries = {}, .source = source};
   std::uint64_t bytes = 0;
@@ -160,9 +124,10 @@ void Raft::replicate(StepContext& ctx) {
   }
 }
 
+// Figure 2, Leaders: send the entries from nextIndex on.
 void Raft::replicate_to(StepContext& ctx, const NodeId& peer, Progress& progress) {
   while (progress.next() <= log_.last_index() && progress.can_send(options_)) {
-    send_append(ctx, peer, progress, true);
+    send_append(ctx, peer, progress, Contents::entries);
   }
 }
 
@@ -181,7 +146,7 @@ AppendRequest Raft::heartbeat_after(const Position& prev) const {
 void Raft::send_append(StepContext& ctx,
                        const NodeId& peer,
                        Progress& progress,
-                       bool with_entries) {
+                       Contents contents) {
   std::optional<Position> prev = log_.position_at(progress.next().prev());
   if (!prev) {
     progress.become_snapshot();
@@ -190,11 +155,11 @@ void Raft::send_append(StepContext& ctx,
     // Send a heartbeat at the base of the log. If the follower has that entry after all, its reply
     // ends the snapshot state.
     prev = log_.base();
-    with_entries = false;
+    contents = Contents::heartbeat;
   }
   const bool probing = progress.state() == Progress::State::probe;
   AppendRequest request = heartbeat_after(*prev);
-  if (with_entries && (progress.last_contact || handshakes_.contains(peer))) {
+  if (contents == Contents::entries && (progress.last_contact || rollbacks_.has_handshake(peer))) {
     request.entries = log_.slice(
         progress.next(), probing ? 1 : options_.append_entries_max, options_.append_bytes_max);
   }
@@ -203,7 +168,7 @@ void Raft::send_append(StepContext& ctx,
     progress.on_sent(last, total_bytes(request.entries));
   }
   progress.sent_commit = commit_;
-  send(ctx, peer, std::move(request), false);
+  send(ctx, peer, std::move(request), Delivery::immediate);
 }
 
 // While entries are uncommitted, another commit follows within one round of writes, and while the
@@ -221,7 +186,7 @@ void Raft::announce_commit(StepContext& ctx) {
       progress.sent_commit = commit_;
       AppendRequest notice = heartbeat_after(log_.last_position());
       notice.commit_only = true;
-      send(ctx, peer, std::move(notice), false);
+      send(ctx, peer, std::move(notice), Delivery::immediate);
     }
   }
 }
@@ -240,13 +205,13 @@ void Raft::send_heartbeat(StepContext& ctx, const NodeId& peer, Progress& progre
   if (progress.next() <= log_.last_index() && progress.can_send(options_)) {
     replicate_to(ctx, peer, progress);
   } else {
-    send_append(ctx, peer, progress, false);
+    send_append(ctx, peer, progress, Contents::heartbeat);
   }
 }
 
-// Thesis §3.5. Committed entries are in the log of every later leader, so a request that starts
-// before the commit index is never rejected as a mismatch and never truncates them, however late it
-// arrives.
+// ---- A follower answers ----
+
+// Figure 2, AppendEntries. check_term() has applied rule 1.
 void Raft::on_append_request(StepContext& ctx,
                              const Message& message,
                              const AppendRequest& request) {
@@ -255,144 +220,63 @@ void Raft::on_append_request(StepContext& ctx,
   if (detect_divergence(ctx, message.from, request)) {
     return;
   }
-  if (request.prev_index >= commit_ && log_.term_at(request.prev_index) != request.prev_term) {
+  // Rule 2: reject the request unless the log has the entry before the new ones.
+  if (!has_previous_entry(request)) {
     const Position hint = log_.last_possible_match(request.prev_index.prev(), request.prev_term);
-    reply_to_append(
-        ctx,
-        message.from,
-        AppendReply{.accepted = false,
-                    .match = request.prev_index,
-                    .hint_index = hint.index,
-                    .hint_term = hint.term,
-                    .round = request.round,
-                    .lost_incarnation = is_rolled_back() ? lost_incarnation_ : Incarnation{}});
+    reply_to_append(ctx,
+                    message.from,
+                    {.accepted = false,
+                     .match = request.prev_index,
+                     .hint_index = hint.index,
+                     .hint_term = hint.term,
+                     .round = request.round});
     return;
   }
-  if (!verify_log_hashes(request)) {
-    recorder_.record(
-        ctx,
-        event::LogLine{
-            .level = "error",
-            .module = "raft",
-            .message = "dropped entries that do not continue the log",
-            .fields = {{"from", message.from.text},
-                       {"hint", "if this persists, restart this node, and then the leader"}}});
+  if (reject_invalid_entries(ctx, message, request)) {
     return;
   }
-  // An undecodable entry would crash every server that stores it, again after each restart.
-  if (!std::ranges::all_of(request.entries,
-                           [this](const Entry& entry) { return is_decodable(entry); })) {
-    reject_message(ctx, message, "log entry cannot be decoded by this version");
-    return;
-  }
-  disputed_ = {};  // An earlier conflicting request did not come from the real leader.
+  // An earlier conflicting request did not come from the real leader.
+  rollbacks_.set_disputed_index({});
+  // Rules 3 and 4: delete the entries that conflict, and append the new ones.
   accept_entries(ctx, request);
-  // Commit and acknowledge only the entries that this request has shown to match. The log may
-  // continue with entries of another leader.
+  // Rule 5: commit and acknowledge only the entries that this request has shown to match. The log
+  // may continue with entries of another leader.
   const Index match{request.prev_index.value + request.entries.size()};
   matched_ = std::max(matched_, match);
-  advance_commit(ctx, std::min(request.commit, match), "leader");
-  if (request.commit_only) {
-    return;
+  advance_commit(ctx, std::min(request.commit, match), CommitSource::leader);
+  if (!request.commit_only) {
+    reply_to_append(ctx, message.from, {.accepted = true, .match = match, .round = request.round});
   }
-  reply_to_append(
-      ctx,
-      message.from,
-      AppendReply{.accepted = true,
-                  .match = match,
-                  .round = request.round,
-                  .lost_incarnation = is_rolled_back() ? lost_incarnation_ : Incarnation{}});
 }
 
+// The consistency check (paper §5.3, thesis §3.5). Committed entries are in the log of every later
+// leader. So a request that starts before the commit index always passes, even if a snapshot has
+// replaced that entry.
+bool Raft::has_previous_entry(const AppendRequest& request) const {
+  return request.prev_index < commit_ || log_.term_at(request.prev_index) == request.prev_term;
+}
+
+// Figure 2: state is persisted before the reply. A reply waits only for the writes that it reports,
+// or else the leader would regard a follower with a slow disk as dead.
 void Raft::reply_to_append(StepContext& ctx, const NodeId& leader, AppendReply reply) {
-  reply.write_rate = write_rate_;
-  reply.lacks_space = disk_space_ != DiskSpace::enough;
-  const bool waits_for_disk = !is_durable(reply.accepted ? reply.match : Index{});
-  if (waits_for_disk) {
-    // A rejection may reveal that this server was rolled back, so no notice overtakes its round.
-    announce_delayed_reply(ctx, leader, reply.accepted ? reply.round : 0);
+  reply.lost_incarnation = rollbacks_.own_lost_incarnation(configuration());
+  reply.write_rate = disk_.write_rate();
+  reply.lacks_space = disk_.lacks_space();
+  const bool reports_pending_entries = reply.accepted && reply.match > persisted_;
+  if (reports_pending_entries || disk_.is_hard_state_pending() || disk_.is_full()) {
+    report_pending_reply(ctx, leader, reply);
+    send(ctx, leader, reply, Delivery::after_fsync);
   } else {
-    echoed_round_ = std::max(echoed_round_, reply.round);
+    disk_.on_round_echoed(reply.round);
+    send(ctx, leader, reply, Delivery::immediate);
   }
-  send(ctx, leader, reply, waits_for_disk);
-}
-
-// A read needs only this server's term, so a new round is echoed at once. The leader regards a disk
-// as slow if it reports a wait, so a short one is not reported.
-void Raft::announce_delayed_reply(StepContext& ctx, const NodeId& leader, std::uint64_t round) {
-  if (disk_space_ == DiskSpace::none || is_rolled_back()) {
-    return;
-  }
-  const Duration waited = ctx.now.mono - write_pending_since_.value_or(ctx.now.mono);
-  const bool is_slow = waited > options_.heartbeat_interval;
-  if (is_slow || round > echoed_round_) {
-    echoed_round_ = std::max(echoed_round_, round);
-    send(ctx,
-         leader,
-         WriteInProgress{.waited = is_slow ? waited : Duration{}, .round = round},
-         false);
-  }
-}
-
-// The notice can confirm a read (thesis §6.4): it shows that the sender was in the leader's term
-// after the round began, which does not depend on the sender's disk.
-void Raft::on_write_in_progress(StepContext& ctx,
-                                const Message& message,
-                                const WriteInProgress& notice) {
-  if (std::holds_alternative<Candidate>(role_) && configuration().is_voter(message.from)) {
-    reset_election_timer(ctx.now.mono);
-  }
-  Progress* progress = mark_contact(ctx, message.from);
-  if (progress == nullptr) {
-    return;
-  }
-  if (notice.waited >= progress->recent_slowest_write(ctx.now.mono)) {
-    progress->slowest_write = notice.waited;
-    progress->slowest_write_at = ctx.now.mono;
-  }
-  progress->acked_round = std::max(progress->acked_round, notice.round);
-  confirm_reads(ctx);
 }
 
 void Raft::learn_commit(StepContext& ctx, Index committed) {
-  advance_commit(ctx, std::min({committed, matched_, log_.last_index()}), "leader");
+  advance_commit(ctx, std::min({committed, matched_, log_.last_index()}), CommitSource::leader);
 }
 
-bool Raft::is_decodable(const Entry& entry) const {
-  return is_configuration_entry(entry.payload)
-             ? decode_configuration_entry(entry.payload).has_value()
-             : commands_.is_decodable(entry.payload);
-}
-
-// If replies always waited for the write in progress, the leader would consider a follower with a
-// slow disk dead. A server with a full disk stays silent, so that another server can become the
-// leader.
-bool Raft::is_durable(Index match) const {
-  return match <= persisted_ && !vote_pending_since_ && disk_space_ != DiskSpace::none;
-}
-
-// This check runs before the log is truncated, so an invalid request has no effect on the log.
-bool Raft::verify_log_hashes(const AppendRequest& request) const {
-  std::optional<Position> prev = log_.position_at(request.prev_index);
-  for (const Entry& entry : request.entries) {
-    const std::optional<Position> local = log_.position_at(entry.index);
-    if (entry.index < log_.base().index) {
-      // The entry is in the local snapshot, so it is committed and identical.
-    } else if (local && local->term == entry.term) {
-      // After a conflict, the entry would be appended to another predecessor.
-      if (local->log_hash != entry.log_hash ||
-          (entry.index > commit_ && prev != log_.position_at(entry.index.prev()))) {
-        return false;
-      }
-    } else if (!prev ||
-               next_log_hash(prev->log_hash, entry.term, entry.payload) != entry.log_hash) {
-      return false;
-    }
-    prev = position_of(entry);
-  }
-  return true;
-}
-
+// An entry that the log already has is skipped, so a late request truncates nothing.
 void Raft::accept_entries(StepContext& ctx, const AppendRequest& request) {
   const auto first_new = std::ranges::find_if(request.entries, [&](const Entry& entry) {
     return log_.term_at(entry.index) != entry.term && entry.index > commit_;
@@ -407,7 +291,7 @@ void Raft::accept_entries(StepContext& ctx, const AppendRequest& request) {
   for (auto entry = first_new; entry != request.entries.end(); ++entry) {
     store_entry(ctx, *entry);
   }
-  record_append(ctx, prev, "", "leader");
+  record_append(ctx, prev, "");
   for (auto entry = first_new; entry != request.entries.end(); ++entry) {
     on_configuration_appended(ctx, *entry, "");
   }
@@ -429,6 +313,8 @@ void Raft::truncate_log(StepContext& ctx, Index from) {
   roll_back_configurations(ctx, from);
 }
 
+// ---- The leader counts ----
+
 Progress* Raft::mark_contact(const StepContext& ctx, const NodeId& peer) {
   if (!is_leader()) {
     return nullptr;
@@ -443,6 +329,8 @@ Progress* Raft::mark_contact(const StepContext& ctx, const NodeId& peer) {
   return &found->second;
 }
 
+// Figure 2, Leaders: after a success, update nextIndex and matchIndex. After a rejection, lower
+// nextIndex and retry.
 void Raft::on_append_reply(StepContext& ctx, const Message& message, const AppendReply& reply) {
   Progress* progress = mark_contact(ctx, message.from);
   if (progress == nullptr) {
@@ -451,12 +339,7 @@ void Raft::on_append_reply(StepContext& ctx, const Message& message, const Appen
   progress->acked_round = std::max(progress->acked_round, reply.round);
   progress->write_rate = reply.write_rate;
   progress->lacks_space = reply.lacks_space;
-  if (reply.lost_incarnation != Incarnation{}) {
-    fence(ctx,
-          message.from,
-          {.lost_incarnation = reply.lost_incarnation, .reported_in_term = term()},
-          "a peer has seen a newer incarnation of this member");
-  }
+  detect_follower_rollback(ctx, message, reply, *progress);
   if (reply.accepted) {
     ensure(reply.match <= log_.last_index(),
            "a follower acknowledges only entries that the leader has");
@@ -464,23 +347,17 @@ void Raft::on_append_reply(StepContext& ctx, const Message& message, const Appen
     record_progress(ctx, message.from, *progress);
     advance_commit_by_quorum(ctx);
   } else {
-    if (progress->is_ack_retracted(reply.match, message.id)) {
-      fence(ctx,
-            message.from,
-            {.lost_incarnation = {message.id.incarnation.value - 1}, .lost_entries = true},
-            "acknowledged entries are missing");
-    }
     const Position hint = log_.last_possible_match(reply.hint_index, reply.hint_term);
     if (progress->on_rejected(reply.match, hint.index, reply.round)) {
       progress->set_probe_round(++leader_state().round);
       record_progress(ctx, message.from, *progress);
-      send_append(ctx, message.from, *progress, true);
+      send_append(ctx, message.from, *progress, Contents::entries);
     }
   }
   confirm_reads(ctx);
   if (is_leader()) {
     advance_transfer(ctx);
-    readmit_fenced_members(ctx);
+    readmit_members(ctx);
     promote_learners(ctx);
     if (const auto peer = leader_state().peers.find(message.from);
         peer != leader_state().peers.end()) {
@@ -489,9 +366,12 @@ void Raft::on_append_reply(StepContext& ctx, const Message& message, const Appen
   }
 }
 
-// Thesis §3.6.2 and figure 3.7: only an entry of the leader's own term is committed by counting
-// replicas. An older entry can still be overwritten by a later leader, even if a majority has
-// stored it.
+// The commit rule (paper §5.4.2 and Figure 8, thesis §3.6.2): only an entry of the leader's own
+// term is committed by counting replicas. An older entry can still be overwritten by a later
+// leader, even if a majority has stored it.
+//
+// The leader writes in parallel with its followers, so its own log counts only as far as it is
+// durable. A learner does not count, and quorum_match() is 0 for a quarantined voter.
 void Raft::advance_commit_by_quorum(StepContext& ctx) {
   std::vector<Index> matches;
   matches.reserve(configuration().members.size());
@@ -500,11 +380,11 @@ void Raft::advance_commit_by_quorum(StepContext& ctx) {
   });
   const Index majority = std::min(majority_index(std::move(matches)), log_.last_index());
   if (majority > commit_ && log_.term_at(majority) == term()) {
-    advance_commit(ctx, majority, "quorum");
+    advance_commit(ctx, majority, CommitSource::quorum);
   }
 }
 
-void Raft::advance_commit(StepContext& ctx, Index to, std::string_view source) {
+void Raft::advance_commit(StepContext& ctx, Index to, CommitSource source) {
   if (to <= commit_) {
     return;
   }
@@ -520,7 +400,7 @@ void Raft::advance_commit(StepContext& ctx, Index to, std::string_view source) {
                                  .to = to,
                                  .log_hash = position.log_hash,
                                  .term = position.term,
-                                 .source = source});
+                                 .source = source_name(source)});
   commit_configurations(ctx, old_commit);
   if (is_leader()) {
     start_read_round(ctx);

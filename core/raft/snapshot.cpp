@@ -83,7 +83,7 @@ void Raft::send_snapshot_chunk(StepContext& ctx,
                                const NodeId& peer,
                                InstallSnapshotRequest request) {
   ensure(is_leader(), "only a leader sends snapshots");
-  send(ctx, peer, std::move(request), false);
+  send(ctx, peer, std::move(request), Delivery::immediate);
 }
 
 void Raft::on_snapshot_reply(StepContext& ctx,
@@ -106,12 +106,12 @@ void Raft::on_snapshot_reply(StepContext& ctx,
 // ---- On the follower ----
 
 void Raft::send_snapshot_reply(StepContext& ctx, const NodeId& leader, InstallSnapshotReply reply) {
-  send(ctx, leader, reply, true);
+  send(ctx, leader, reply, Delivery::after_fsync);
 }
 
 bool Raft::conflicts_with_committed(const Position& position) const {
   const std::optional<Position> local = log_.position_at(position.index);
-  return position.index <= std::max(commit_, recovered_commit_) && local && *local != position;
+  return position.index <= rollbacks_.highest_known_commit(commit_) && local && *local != position;
 }
 
 bool Raft::try_skip_snapshot(StepContext& ctx, const Position& position) {
@@ -120,7 +120,7 @@ bool Raft::try_skip_snapshot(StepContext& ctx, const Position& position) {
     return true;
   }
   if (log_.position_at(position.index) == position) {
-    advance_commit(ctx, position.index, "snapshot");
+    advance_commit(ctx, position.index, CommitSource::snapshot);
     return true;
   }
   return false;

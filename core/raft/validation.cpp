@@ -91,7 +91,58 @@ bool Raft::reject_implausible_term(StepContext& ctx, const ReceivedMessage& rece
   }
   reject_message(ctx, received.message, "implausibly high term");
   if (sender_plausible) {
-    adopt_term(ctx, {std::max(local_term + step, plausible_term_max)}, "message");
+    adopt_term(ctx, {std::max(local_term + step, plausible_term_max)});
+  }
+  return true;
+}
+
+bool Raft::reject_invalid_entries(StepContext& ctx,
+                                  const Message& message,
+                                  const AppendRequest& request) {
+  if (!verify_log_hashes(request)) {
+    recorder_.record(
+        ctx,
+        event::LogLine{
+            .level = "error",
+            .module = "raft",
+            .message = "dropped entries that do not continue the log",
+            .fields = {{"from", message.from.text},
+                       {"hint", "if this persists, restart this node, and then the leader"}}});
+    return true;
+  }
+  // An undecodable entry would crash every server that stores it, again after each restart.
+  if (!std::ranges::all_of(request.entries,
+                           [this](const Entry& entry) { return is_decodable(entry); })) {
+    reject_message(ctx, message, "log entry cannot be decoded by this version");
+    return true;
+  }
+  return false;
+}
+
+bool Raft::is_decodable(const Entry& entry) const {
+  return is_configuration_entry(entry.payload)
+             ? decode_configuration_entry(entry.payload).has_value()
+             : commands_.is_decodable(entry.payload);
+}
+
+// This check runs before the log is truncated, so an invalid request has no effect on the log.
+bool Raft::verify_log_hashes(const AppendRequest& request) const {
+  std::optional<Position> prev = log_.position_at(request.prev_index);
+  for (const Entry& entry : request.entries) {
+    const std::optional<Position> local = log_.position_at(entry.index);
+    if (entry.index < log_.base().index) {
+      // The entry is in the local snapshot, so it is committed and identical.
+    } else if (local && local->term == entry.term) {
+      // After a conflict, the entry would be appended to another predecessor.
+      if (local->log_hash != entry.log_hash ||
+          (entry.index > commit_ && prev != log_.position_at(entry.index.prev()))) {
+        return false;
+      }
+    } else if (!prev ||
+               next_log_hash(prev->log_hash, entry.term, entry.payload) != entry.log_hash) {
+      return false;
+    }
+    prev = position_of(entry);
   }
   return true;
 }

@@ -25,11 +25,15 @@ bool is_due(const std::optional<Instant>& logged_at, Instant now) {
 }
 
 // Translates event::RoleChange::reason into the `reason` field of "stepped down as leader".
-std::string step_down_reason(std::string_view reason) {
-  if (reason == "message") {
-    return "higher-term";
+std::string step_down_reason(event::RoleChangeReason reason) {
+  switch (reason) {
+    case event::RoleChangeReason::higher_term:
+      return "higher-term";
+    case event::RoleChangeReason::rolled_back:
+      return "stale-data";
+    default:
+      return std::string(name_of(reason));
   }
-  return reason == "forgot" ? std::string("stale-data") : std::string(reason);
 }
 
 logging::Level level_of(const replica::DiskSpaceChange& change) {
@@ -83,10 +87,10 @@ void OperatorLog::on_events(const std::vector<event::Event>& events) {
 }
 
 void OperatorLog::handle(const event::RoleChange& change, const event::Event& event) {
-  if (change.to == "candidate") {
-    campaigning_by_transfer_ = change.reason == "transfer";
+  if (change.to == RaftRole::candidate) {
+    campaigning_by_transfer_ = change.reason == event::RoleChangeReason::transfer;
   }
-  if (change.to == "leader") {
+  if (change.to == RaftRole::leader) {
     const std::size_t voters = std::max(current_voters_, change.votes.size());
     const logging::Message message{
         "elected leader",
@@ -95,7 +99,7 @@ void OperatorLog::handle(const event::RoleChange& change, const event::Event& ev
          {"voted_by", nodes_field(change.votes)},
          {"reason", campaigning_by_transfer_ ? "transfer" : "election"}}};
     log_leader(self_, message, event);
-  } else if (change.from == "leader") {
+  } else if (change.from == RaftRole::leader) {
     leader_contact_at_ = event.time.mono;
     const std::optional<NodeId> successor = std::exchange(successor_, std::nullopt);
     logging::Message message = logging::explained("stepped down as leader");

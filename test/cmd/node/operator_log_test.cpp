@@ -77,9 +77,11 @@ struct LogFixture {
   OperatorLog operator_log{{"node0"}, {}, logger};
 };
 
-event::RoleChange role_change(std::string_view from,
-                              std::string_view to,
-                              std::string_view reason,
+using Reason = event::RoleChangeReason;
+
+event::RoleChange role_change(RaftRole from,
+                              RaftRole to,
+                              Reason reason,
                               std::vector<NodeId> votes = {}) {
   event::RoleChange change;
   change.from = from;
@@ -103,13 +105,16 @@ TEST_CASE("leadership changes are logged with their reason") {
   LogFixture node;
   node.emit(event::LeaderSeen{.leader = {"node1"}}, 4);
   CHECK(node.drain_output() == "following leader leader=node1 term=4\n");
-  node.emit(role_change("follower", "pre-candidate", "election-timeout"), 4);
-  node.emit(role_change("pre-candidate", "candidate", "pre-vote-won"), 5);
-  node.emit(role_change("candidate", "leader", "election-won", {{"node0"}, {"node2"}}), 5);
+  node.emit(role_change(RaftRole::follower, RaftRole::pre_candidate, Reason::election_timeout), 4);
+  node.emit(role_change(RaftRole::pre_candidate, RaftRole::candidate, Reason::pre_vote_won), 5);
+  node.emit(
+      role_change(
+          RaftRole::candidate, RaftRole::leader, Reason::election_won, {{"node0"}, {"node2"}}),
+      5);
   CHECK(node.drain_output() ==
         "elected leader term=5 votes=2/3 voted_by=node0,node2 reason=election "
         "previous_leader=node1\n");
-  node.emit(role_change("leader", "follower", "quorum-lost"), 5);
+  node.emit(role_change(RaftRole::leader, RaftRole::follower, Reason::quorum_lost), 5);
   CHECK(node.drain_output().starts_with("stepped down as leader reason=quorum-lost"));
 }
 
@@ -119,7 +124,10 @@ TEST_CASE("votes are counted against a configuration that is not committed yet")
       committed_change(4, make_configuration({"node0", "node1", "node2", "node3"}));
   change.phase = "appended";
   node.emit(change);
-  node.emit(role_change("candidate", "leader", "election-won", {{"node0"}, {"node1"}, {"node2"}}),
+  node.emit(role_change(RaftRole::candidate,
+                        RaftRole::leader,
+                        Reason::election_won,
+                        {{"node0"}, {"node1"}, {"node2"}}),
             5);
   CHECK(node.drain_output().starts_with("elected leader term=5 votes=3/4 "));
 }
@@ -127,11 +135,11 @@ TEST_CASE("votes are counted against a configuration that is not committed yet")
 TEST_CASE("a leadership transfer is logged as the reason for stepping down") {
   LogFixture node;
   node.emit(event::LeadershipTransfer{.to = {"node2"}, .phase = "started"});
-  node.emit(role_change("leader", "follower", "message"));
+  node.emit(role_change(RaftRole::leader, RaftRole::follower, Reason::higher_term));
   CHECK(node.drain_output() == "stepped down as leader reason=transfer successor=node2\n");
   node.emit(event::LeadershipTransfer{.to = {"node2"}, .phase = "started"});
   node.emit(event::LeadershipTransfer{.to = {"node2"}, .phase = "aborted"});
-  node.emit(role_change("leader", "follower", "message"));
+  node.emit(role_change(RaftRole::leader, RaftRole::follower, Reason::higher_term));
   CHECK(node.drain_output() == "stepped down as leader reason=higher-term\n");
 }
 
@@ -373,7 +381,7 @@ TEST_CASE("the time without a leader counts from the last contact or from the st
 
   LogFixture leader;
   leader.advance(5s, 0);
-  leader.emit(role_change("leader", "follower", "quorum-lost"));
+  leader.emit(role_change(RaftRole::leader, RaftRole::follower, Reason::quorum_lost));
   leader.elapsed += 500ms;
   leader.advance(4s, 60'000);  // The last contact with another leader.
   CHECK(leader.drain_output().find(" duration=3.5s ") != std::string::npos);

@@ -191,12 +191,12 @@ void Checker::add(Event event, std::int64_t now_us) {
 void Checker::tick(std::int64_t now_us) {
   model_.set_now(now_us);
   reorder_buffer_.expire(now_us, [this](const Event& next) { process(next); });
-  resolve_rules(false);
+  resolve_rules(/*at_end=*/false);
 }
 
 void Checker::finish() {
   reorder_buffer_.flush([this](const Event& next) { process(next); });
-  resolve_rules(true);
+  resolve_rules(/*at_end=*/true);
 }
 
 void Checker::process(const Event& event) {
@@ -217,7 +217,7 @@ void Checker::process(const Event& event) {
     model_.apply(event);
   }
   if (events_ % resolve_every == 0) {
-    resolve_rules(false);
+    resolve_rules(/*at_end=*/false);
   }
 }
 

@@ -211,7 +211,8 @@ class LinearizableKeys final : public Rule {
       report.record_unknown("too many concurrent operations on one key", {event_id(event)});
       reset_key(key, report);
     }
-    Call call{.operation = {.called = history_time(event, false)}, .id = event_id(event)};
+    Call call{.operation = {.called = history_time(event, /*is_return=*/false)},
+              .id = event_id(event)};
     if (invoke.kind == "put") {
       call.operation.kind = OperationKind::write;
     } else if (invoke.kind == "del") {
@@ -264,7 +265,7 @@ class LinearizableKeys final : public Rule {
     if (result.status == "refused" || (is_read && result.status == "unknown")) {
       key->second.calls.erase(call);  // The operation had no effect.
     } else if (result.status != "unknown") {
-      operation.returned = history_time(event, true);
+      operation.returned = history_time(event, /*is_return=*/true);
       if (is_read && result.status == "ok") {
         operation.value = result.value;
       }

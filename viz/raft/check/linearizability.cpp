@@ -217,7 +217,7 @@ void LinearizationSearch::linearize_forced() {
         operation.kind == OperationKind::read ||
         (operation.kind == OperationKind::write && operation.value == unobserved_value);
     if (forced && operation.returned && operation.value == state_.value) {
-      lift(node / 2, state_, true);
+      lift(node / 2, state_, /*forced=*/true);
       node = history_[sentinel()].next;  // Removing the return may have made more calls eligible.
     } else {
       node = next;
@@ -238,7 +238,7 @@ bool LinearizationSearch::try_linearize(std::size_t operation) {
     return false;
   }
   flip(operation);
-  lift(operation, std::move(next), false);
+  lift(operation, std::move(next), /*forced=*/false);
   linearize_forced();
   return true;
 }

@@ -14,8 +14,8 @@ constexpr std::size_t peers_max = 256;
 
 // Returns true if `event` is a start whose data directory records a different previous incarnation
 // than the last one seen. Either the directory is an older copy that has lost votes or entries,
-// which the other members detect too (core/raft/incarnations.cpp), or the previous start may have
-// used such a copy and none of its events arrived.
+// which the other members detect too (core/raft/rollback_records.hpp), or the previous start may
+// have used such a copy and none of its events arrived.
 bool missed_last_incarnation(const NodeModel& node, const Event& event) {
   const auto* start = std::get_if<Start>(&event.body);
   return node.seq != 0 && start != nullptr && start->previous_incarnation != 0 &&
@@ -44,7 +44,7 @@ void Model::invalidate(const Event& event) {
 
 void Model::advance_term(NodeModel& node, std::uint64_t term) {
   if (term > node.received.term) {
-    node.received = ReceivedInTerm(term, true);
+    node.received = ReceivedInTerm(term, /*is_complete=*/true);
   }
 }
 

@@ -58,7 +58,7 @@ void Diagram::set_role(const NodeId& id, Role role) {
 void Diagram::on_event(const event::Event& event) {
   const bool is_first_start = !roles_.contains(event.node);
   if (const auto* change = std::get_if<event::RoleChange>(&event.body)) {
-    set_role(event.node, {event.term, std::string(change->to)});
+    set_role(event.node, {event.term, std::string(name_of(change->to))});
   } else if (std::holds_alternative<event::NodeStart>(event.body) ||
              std::holds_alternative<event::TermChange>(event.body)) {
     set_role(event.node, {event.term, "follower"});

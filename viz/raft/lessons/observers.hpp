@@ -129,7 +129,7 @@ class InvariantChecks final : public scenarios::Observer {
   void add_client_event(const ClientEvent& client_event);
   void add_line(const std::string& line);
 
-  viz::check::Checker checker_{true};
+  viz::check::Checker checker_{/*recorded=*/true};
   std::set<kv::RequestId> open_operations_;
   std::uint64_t client_events_ = 0;
 };

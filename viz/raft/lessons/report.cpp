@@ -1,6 +1,7 @@
 #include "viz/raft/lessons/report.hpp"
 
 #include "core/kv/command.hpp"
+#include "core/raft/raft.hpp"
 #include "viz/json_value.hpp"
 #include "viz/raft/lessons/state.hpp"
 #include "viz/raft/lessons/wording.hpp"

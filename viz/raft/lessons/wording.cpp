@@ -222,27 +222,27 @@ struct EventWriter {
   }
 
   Result operator()(const event::TermChange& change) const {
-    return change.reason == "message"
+    return change.reason == event::RoleChangeReason::higher_term
                ? say("@ see[s|] term {0} in a message, and adopt[s|] it.", change.to.value)
                : std::nullopt;
   }
 
   Result operator()(const event::RoleChange& change) const {
-    if (change.to == "pre-candidate") {
+    if (change.to == RaftRole::pre_candidate) {
       return std::nullopt;  // The sentence about the timer says this.
     }
-    if (change.to == "candidate") {
+    if (change.to == RaftRole::candidate) {
       return say(
           "@ become[s a candidate| candidates] in term {0}, and [votes|each votes] for itself.",
           term.value);
     }
-    if (change.to == "leader") {
+    if (change.to == RaftRole::leader) {
       return say("@ become[s|] the leader of term {0}, elected by {1}.",
                  term.value,
                  list_servers(change.votes));
     }
     return say(fmt::format("@ become[s a follower| followers]: {}.",
-                           phrase_for(follower_reasons, change.reason)));
+                           phrase_for(follower_reasons, name_of(change.reason))));
   }
 
   Result operator()(const event::Vote& vote) const {
@@ -257,7 +257,7 @@ struct EventWriter {
                  candidate);
     }
     return say(fmt::format("@ refuse[s|] {{0}} [its|their] {{1}}[|s]: {}.",
-                           phrase_for(vote_refusals, vote.reason)),
+                           phrase_for(vote_refusals, name_of(vote.reason))),
                candidate,
                vote.pre_vote ? "pre-vote" : "vote");
   }
@@ -368,10 +368,10 @@ std::string label_event(const event::Event& event) {
   return std::visit(
       Overloaded{[](const event::NodeStart&) { return std::string("starts"); },
                  [&](const event::RoleChange& change) {
-                   if (change.to == "candidate" || change.to == "leader") {
-                     return fmt::format("{} T{}", change.to, event.term.value);
+                   if (change.to == RaftRole::candidate || change.to == RaftRole::leader) {
+                     return fmt::format("{} T{}", name_of(change.to), event.term.value);
                    }
-                   return std::string(change.from == "leader" ? "steps down" : "");
+                   return std::string(change.from == RaftRole::leader ? "steps down" : "");
                  },
                  [](const event::TimerFire& fire) {
                    return std::string(fire.timer == "election" ? "timeout" : "");

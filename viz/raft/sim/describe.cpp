@@ -46,14 +46,14 @@ std::string describe_body(const event::TimerFire& body) {
 }
 
 std::string describe_body(const event::TermChange& body) {
-  return fmt::format("term {} to {}: {}", body.from.value, body.to.value, body.reason);
+  return fmt::format("term {} to {}: {}", body.from.value, body.to.value, name_of(body.reason));
 }
 
 std::string describe_body(const event::RoleChange& body) {
   return fmt::format("{} becomes {}: {}{}, last {}",
-                     body.from,
-                     body.to,
-                     body.reason,
+                     name_of(body.from),
+                     name_of(body.to),
+                     name_of(body.reason),
                      body.votes.empty() ? "" : ", votes " + join_ids(body.votes),
                      describe(body.last));
 }
@@ -66,7 +66,7 @@ std::string describe_body(const event::Vote& body) {
                      body.candidate.text,
                      body.pre_vote ? " a pre-vote" : " a vote",
                      body.term.value,
-                     body.reason.empty() ? "" : ": " + std::string(body.reason));
+                     body.granted ? "" : ": " + std::string(name_of(body.reason)));
 }
 
 std::string describe_body(const event::HardStatePersist& body) {

@@ -54,16 +54,18 @@ void Checker::check_event(const Node& node,
                           NodeView& view,
                           const event::Event& event,
                           const event::RoleChange& body) {
-  view.is_leader = body.to == "leader";
+  view.is_leader = body.to == RaftRole::leader;
   if (view.is_leader) {
     check_election(node, view, event.term, body);
     coverage_.add(Counter::elections);
     last_leader_ = node_index_of(node.id());
   }
-  if (body.from == "leader") {
+  if (body.from == RaftRole::leader) {
     coverage_.add(Counter::leader_stepped_down);
-    coverage_.add(Counter::quorum_lost, body.reason == "quorum-lost" ? 1 : 0);
-    coverage_.add(Counter::disk_stalled, body.reason == "disk-stalled" ? 1 : 0);
+    coverage_.add(Counter::quorum_lost,
+                  body.reason == event::RoleChangeReason::quorum_lost ? 1 : 0);
+    coverage_.add(Counter::disk_stalled,
+                  body.reason == event::RoleChangeReason::disk_stalled ? 1 : 0);
   }
 }
 
@@ -100,7 +102,8 @@ void Checker::check_event(const Node&, NodeView&, const event::Event&, const eve
   } else {
     coverage_.add(body.granted ? Counter::votes_granted : Counter::votes_rejected);
   }
-  coverage_.add(Counter::votes_rejected_leader_alive, body.reason == "leader-alive" ? 1 : 0);
+  coverage_.add(Counter::votes_rejected_leader_alive,
+                body.reason == event::VoteRejection::leader_alive ? 1 : 0);
 }
 
 void Checker::check_event(const Node&,

@@ -52,12 +52,12 @@ void add_body(TraceHash& hash, const event::TimerFire& body) {
 
 void add_body(TraceHash& hash, const event::TermChange& body) {
   hash.add(body.to.value);
-  hash.add(body.reason);
+  hash.add(name_of(body.reason));
 }
 
 void add_body(TraceHash& hash, const event::RoleChange& body) {
-  hash.add(body.to);
-  hash.add(body.reason);
+  hash.add(name_of(body.to));
+  hash.add(name_of(body.reason));
   add_position(hash, body.last);
   for (const NodeId& vote : body.votes) {
     hash.add(vote.text);
@@ -69,7 +69,7 @@ void add_body(TraceHash& hash, const event::LeaderSeen& body) { hash.add(body.le
 void add_body(TraceHash& hash, const event::Vote& body) {
   hash.add(body.candidate.text);
   hash.add(body.term.value);
-  hash.add(body.reason);
+  hash.add(name_of(body.reason));
   hash.add((body.granted ? 1U : 0U) + (body.pre_vote ? 2U : 0U));
 }
 

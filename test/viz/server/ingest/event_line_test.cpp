@@ -62,9 +62,9 @@ bool is_printable(const std::string& line) {
 
 TEST_CASE("a line has the envelope fields of docs/reference/events.md") {
   const std::string line =
-      encode_line(event_with(event::RoleChange{.from = "candidate",
-                                               .to = "leader",
-                                               .reason = "election-won",
+      encode_line(event_with(event::RoleChange{.from = RaftRole::candidate,
+                                               .to = RaftRole::leader,
+                                               .reason = event::RoleChangeReason::election_won,
                                                .last = {{9}, {2}, {0xabc}},
                                                .commit = {8},
                                                .votes = {{"node0"}, {"node2"}}}));
