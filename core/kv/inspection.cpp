@@ -91,7 +91,7 @@ bool ChangesRead::advance(const StateMachine& store, WorkBudget& work, ResultBud
     for (; skipped_ < end - begin && !work.is_spent(); ++skipped_) {
       work.charge_lookup();
       const std::size_t index = to_size(is_single ? end - 1 - skipped_ : begin + skipped_);
-      if (!add(store.make_watch_event(index, false), budget)) {
+      if (!add(store.make_watch_event(index, /*prev_kv=*/false), budget)) {
         return true;
       }
     }

@@ -205,58 +205,71 @@ std::string_view name_of(MemberChangeRequest::Action action) {
 }
 
 void write_request(ByteWriter& out, const Request& request) {
-  std::visit(
-      Overloaded{
-          [&](const GetRequest&) { ensure(false, "a read of a key is never forwarded"); },
-          [&](const PutRequest& put) { write_put_request(out, put); },
-          [&](const DeleteRequest& del) {
-            write_session_key(out, del.session);
-            write_kind(out, RequestKind::del);
-            out.text(del.key);
-          },
-          [&](const OpenSessionRequest& open) {
-            write_kind(out, RequestKind::open_session);
-            out.text(open.nonce);
-          },
-          [&](const JoinRequest& join) { write_join(out, join); },
-          [&](const MemberChangeRequest& change) { write_member_change(out, change); },
-          [&](const TransferRequest& transfer) {
-            write_kind(out, RequestKind::transfer);
-            out.boolean(transfer.to.has_value());
-            if (transfer.to) {
-              out.text(transfer.to->text);
-            }
-          },
-          [&](const MembersRequest&) { write_kind(out, RequestKind::members); },
-          [&](const StatusRequest&) { ensure(false, "a status request is never forwarded"); },
-          [&](const WatchRequest&) { ensure(false, "a watch request is never forwarded"); },
-          [&](const RangeRequest&) { ensure(false, "a read of a range is never forwarded"); },
-          [&](const TxnRequest& txn) {
-            write_session_key(out, txn.session);
-            write_kind(out, RequestKind::txn);
-            write_txn(out, txn.txn);
-          },
-          [&](const KeepAliveRequest& keep_alive) { write_keep_alive(out, keep_alive); },
-          [&](const LeasesRequest& leases) { write_leases_request(out, leases); },
-          [&](const AlarmRequest& set) {
-            write_kind(out, RequestKind::alarm);
-            write_alarm(out, set.alarm);
-            out.boolean(set.is_active);
-          },
-          [&](const PagesRequest&) { ensure(false, "a read of pages is never forwarded"); },
-          [&](const ValuesRequest&) { ensure(false, "a load of values is never forwarded"); },
-          [&](const GetAuthRequest&) { ensure(false, "a read of the users is never forwarded"); },
-          [&](const SetAuthRequest& set) {
-            write_kind(out, RequestKind::set_auth);
-            write_auth_record(out, set.record);
-          },
-          [&](const CompactRequest& compact) {
-            write_kind(out, RequestKind::compact);
-            out.boolean(compact.revision.has_value());
-            out.varint(compact.revision.value_or(Revision{}).value);
-          },
-      },
-      request);
+  std::visit(Overloaded{
+                 [&](const GetRequest&) {
+                   abort_on_invariant_violation("a read of a key is never forwarded");
+                 },
+                 [&](const PutRequest& put) { write_put_request(out, put); },
+                 [&](const DeleteRequest& del) {
+                   write_session_key(out, del.session);
+                   write_kind(out, RequestKind::del);
+                   out.text(del.key);
+                 },
+                 [&](const OpenSessionRequest& open) {
+                   write_kind(out, RequestKind::open_session);
+                   out.text(open.nonce);
+                 },
+                 [&](const JoinRequest& join) { write_join(out, join); },
+                 [&](const MemberChangeRequest& change) { write_member_change(out, change); },
+                 [&](const TransferRequest& transfer) {
+                   write_kind(out, RequestKind::transfer);
+                   out.boolean(transfer.to.has_value());
+                   if (transfer.to) {
+                     out.text(transfer.to->text);
+                   }
+                 },
+                 [&](const MembersRequest&) { write_kind(out, RequestKind::members); },
+                 [&](const StatusRequest&) {
+                   abort_on_invariant_violation("a status request is never forwarded");
+                 },
+                 [&](const WatchRequest&) {
+                   abort_on_invariant_violation("a watch request is never forwarded");
+                 },
+                 [&](const RangeRequest&) {
+                   abort_on_invariant_violation("a read of a range is never forwarded");
+                 },
+                 [&](const TxnRequest& txn) {
+                   write_session_key(out, txn.session);
+                   write_kind(out, RequestKind::txn);
+                   write_txn(out, txn.txn);
+                 },
+                 [&](const KeepAliveRequest& keep_alive) { write_keep_alive(out, keep_alive); },
+                 [&](const LeasesRequest& leases) { write_leases_request(out, leases); },
+                 [&](const AlarmRequest& set) {
+                   write_kind(out, RequestKind::alarm);
+                   write_alarm(out, set.alarm);
+                   out.boolean(set.is_active);
+                 },
+                 [&](const PagesRequest&) {
+                   abort_on_invariant_violation("a read of pages is never forwarded");
+                 },
+                 [&](const ValuesRequest&) {
+                   abort_on_invariant_violation("a load of values is never forwarded");
+                 },
+                 [&](const GetAuthRequest&) {
+                   abort_on_invariant_violation("a read of the users is never forwarded");
+                 },
+                 [&](const SetAuthRequest& set) {
+                   write_kind(out, RequestKind::set_auth);
+                   write_auth_record(out, set.record);
+                 },
+                 [&](const CompactRequest& compact) {
+                   write_kind(out, RequestKind::compact);
+                   out.boolean(compact.revision.has_value());
+                   out.varint(compact.revision.value_or(Revision{}).value);
+                 },
+             },
+             request);
 }
 
 Request read_request(ByteReader& in) {

@@ -541,7 +541,28 @@ enum class ErrorCode : std::uint8_t {
 struct Error {
   ErrorCode code = ErrorCode::no_quorum;
   std::string message;
+  // These two are not sent between members.
+  std::size_t advice_size = 0;  // The length of the end of `message` that only says what to do.
+  bool is_etcd_text = false;    // `message` is etcd's own, which its clients compare verbatim.
+
+  // Returns the message without its advice.
+  std::string reason() const { return message.substr(0, message.size() - advice_size); }
 };
+
+// Returns an error with the message "REASON; ADVICE".
+inline Error error_with_advice(ErrorCode code,
+                               const std::string& reason,
+                               const std::string& advice) {
+  const std::string end = "; " + advice;
+  return {code, reason + end, end.size()};
+}
+
+// Returns the only denial that the replica itself makes; see AuthGuard::lease_key_ranges.
+inline Error forbidden_lease_error() {
+  return error_with_advice(ErrorCode::forbidden,
+                           "the lease has keys that this user has no permission for",
+                           "use a lease of your own");
+}
 
 // The response to a write or membership change whose outcome is unknown, typically after a timeout.
 // The change may have been applied, may still be applied, or may be lost.

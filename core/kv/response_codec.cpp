@@ -153,53 +153,64 @@ void write_leases(ByteWriter& out, const LeasesResponse& response) {
 }  // namespace
 
 void write_response(ByteWriter& out, const Response& response) {
-  std::visit(
-      Overloaded{
-          [&](const AppliedResponse& applied) {
-            write_kind(out, ResponseKind::applied);
-            out.varint(applied.index.value);
-            out.varint(applied.revision.value);
-          },
-          [&](const GetResponse&) { ensure(false, "a read of a key is never forwarded"); },
-          [&](const NotFound&) { write_kind(out, ResponseKind::not_found); },
-          [&](const MembersResponse& members) {
-            write_kind(out, ResponseKind::members);
-            out.varint(members.members.size());
-            for (const MemberStatus& status : members.members) {
-              write_member_status(out, status);
-            }
-          },
-          [&](const StatusResponse&) { ensure(false, "a status response is never forwarded"); },
-          [&](const PagesResponse&) { ensure(false, "a read of pages is never forwarded"); },
-          [&](const ValuesResponse&) { ensure(false, "loaded values are never forwarded"); },
-          [&](const WatchResponse&) { ensure(false, "a watch response is never forwarded"); },
-          [&](const Error& error) {
-            write_kind(out, ResponseKind::error);
-            out.byte(static_cast<std::uint8_t>(error.code));
-            out.text(error.message);
-          },
-          [&](const UnknownOutcome& unknown) {
-            write_kind(out, ResponseKind::unknown);
-            out.text(unknown.message);
-          },
-          [&](const RangeResponse&) { ensure(false, "a read of a range is never forwarded"); },
-          [&](const TxnResponse& txn) {
-            write_kind(out, ResponseKind::txn);
-            out.varint(txn.index.value);
-            out.varint(txn.revision.value);
-            write_txn_result(out, txn.result);
-            write_deferred_reads(out, txn.deferred_reads);
-          },
-          [&](const KeepAliveResponse& keep_alive) {
-            write_kind(out, ResponseKind::keep_alive);
-            write_renewals(out, keep_alive);
-          },
-          [&](const LeasesResponse& leases) {
-            write_kind(out, ResponseKind::leases);
-            write_leases(out, leases);
-          },
-      },
-      response);
+  std::visit(Overloaded{
+                 [&](const AppliedResponse& applied) {
+                   write_kind(out, ResponseKind::applied);
+                   out.varint(applied.index.value);
+                   out.varint(applied.revision.value);
+                 },
+                 [&](const GetResponse&) {
+                   abort_on_invariant_violation("a read of a key is never forwarded");
+                 },
+                 [&](const NotFound&) { write_kind(out, ResponseKind::not_found); },
+                 [&](const MembersResponse& members) {
+                   write_kind(out, ResponseKind::members);
+                   out.varint(members.members.size());
+                   for (const MemberStatus& status : members.members) {
+                     write_member_status(out, status);
+                   }
+                 },
+                 [&](const StatusResponse&) {
+                   abort_on_invariant_violation("a status response is never forwarded");
+                 },
+                 [&](const PagesResponse&) {
+                   abort_on_invariant_violation("a read of pages is never forwarded");
+                 },
+                 [&](const ValuesResponse&) {
+                   abort_on_invariant_violation("loaded values are never forwarded");
+                 },
+                 [&](const WatchResponse&) {
+                   abort_on_invariant_violation("a watch response is never forwarded");
+                 },
+                 [&](const Error& error) {
+                   write_kind(out, ResponseKind::error);
+                   out.byte(static_cast<std::uint8_t>(error.code));
+                   out.text(error.message);
+                 },
+                 [&](const UnknownOutcome& unknown) {
+                   write_kind(out, ResponseKind::unknown);
+                   out.text(unknown.message);
+                 },
+                 [&](const RangeResponse&) {
+                   abort_on_invariant_violation("a read of a range is never forwarded");
+                 },
+                 [&](const TxnResponse& txn) {
+                   write_kind(out, ResponseKind::txn);
+                   out.varint(txn.index.value);
+                   out.varint(txn.revision.value);
+                   write_txn_result(out, txn.result);
+                   write_deferred_reads(out, txn.deferred_reads);
+                 },
+                 [&](const KeepAliveResponse& keep_alive) {
+                   write_kind(out, ResponseKind::keep_alive);
+                   write_renewals(out, keep_alive);
+                 },
+                 [&](const LeasesResponse& leases) {
+                   write_kind(out, ResponseKind::leases);
+                   write_leases(out, leases);
+                 },
+             },
+             response);
 }
 
 Response read_response(ByteReader& in) {

@@ -57,7 +57,7 @@ StateMachine::ApplyResult StateMachine::apply_decoded(Index index, std::string_v
   if (find_txn(*command) != nullptr) {
     auto unlimited = WorkBudget::blocking();
     TxnExecution execution(
-        index, *std::move(command), guard_of(payload).value_or(AuthGuard{}), true);
+        index, *std::move(command), guard_of(payload).value_or(AuthGuard{}), /*wants_reads=*/true);
     ApplyResult result = execution.run(*this, unlimited).value();
     result.txn_result =
         DeferredReads(
@@ -173,10 +173,10 @@ void StateMachine::put(
   preserve_for_views(change.key, inserted ? nullptr : &stored);
   change.order = order;
   KeyMetadata metadata{.create_revision = revision, .version = 1, .lease = lease};
-  quota_.add_change(
-      revision,
-      Quota::change_cost(
-          key.size(), inserted ? std::nullopt : std::optional(stored.value.size()), false));
+  quota_.add_change(revision,
+                    Quota::change_cost(key.size(),
+                                       inserted ? std::nullopt : std::optional(stored.value.size()),
+                                       /*is_delete=*/false));
   quota_.add_key(key.size(), value.size(), lease);
   if (!inserted) {
     add_to_digest(key, -digest_of_version(change.key.content_hash(), stored).value);
@@ -200,7 +200,8 @@ bool StateMachine::delete_key(Revision revision, std::uint32_t order, std::strin
   }
   KeyChange change{.key = key, .revision = revision};
   preserve_for_views(change.key, found);
-  quota_.add_change(revision, Quota::change_cost(key.size(), found->value.size(), true));
+  quota_.add_change(revision,
+                    Quota::change_cost(key.size(), found->value.size(), /*is_delete=*/true));
   quota_.remove_key(key.size(), found->value.size(), found->metadata.lease);
   add_to_digest(key, -digest_of_key(key, *found).value);
   std::optional<VersionedValue> old_value = keys_.extract(key);

@@ -279,7 +279,7 @@ class StateMachine {
   // of this store may be delivered or saved, including that of the operation which has found it.
   const std::string& memory_damage() const {
     if (keys_.is_damaged()) {
-      expect_intact(false, "the name of a key");
+      expect_intact(/*is_intact=*/false, "the name of a key");
     }
     return memory_damage_;
   }

@@ -61,8 +61,4 @@ std::string describe_admin_action(const kv::Request& request) {
       request);
 }
 
-std::string reason_of(const kv::Error& denial) {
-  return denial.message.substr(0, denial.message.rfind("; "));
-}
-
 }  // namespace graftd::auth

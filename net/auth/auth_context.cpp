@@ -31,21 +31,22 @@ bool satisfies(const Permissions& permissions, RequiredPermission required) {
 }
 
 kv::Error unauthenticated_error() {
-  return {kv::ErrorCode::unauthenticated,
-          "authentication required; use a client certificate (-certs) or send a token "
-          "(GRAFTD_TOKEN, `graftd client login`, or Authorization: Bearer ID.SECRET)"};
+  return kv::error_with_advice(kv::ErrorCode::unauthenticated,
+                               "authentication required",
+                               "use a client certificate (-certs) or send a token (GRAFTD_TOKEN, "
+                               "`graftd client login`, or Authorization: Bearer ID.SECRET)");
 }
 
 kv::Error invalid_token_error() {
-  return {kv::ErrorCode::unauthenticated,
-          "the token is invalid, revoked or expired; run `graftd client login` or ask an "
-          "administrator for a new one"};
+  return kv::error_with_advice(kv::ErrorCode::unauthenticated,
+                               "the token is invalid, revoked or expired",
+                               "run `graftd client login` or ask an administrator for a new one");
 }
 
 kv::Error forbidden_error(const std::string& user, const std::string& action) {
-  return {kv::ErrorCode::forbidden,
-          fmt::format(
-              "{} may not {}; ask an administrator for a role with this permission", user, action)};
+  return kv::error_with_advice(kv::ErrorCode::forbidden,
+                               fmt::format("{} may not {}", user, action),
+                               "ask an administrator for a role with this permission");
 }
 
 kv::Error unknown_users_error() {
@@ -104,7 +105,7 @@ void AuthContext::authenticate(AuthCallback done, Duration timeout) {
     }
   };
   if (required_source() == AuthSource::cluster) {
-    return authorizer_.refresh_state(deadline, std::move(resume));
+    return authorizer_.state_sync().refresh(deadline, std::move(resume));
   }
   // The response says why a member is not running yet.
   authorizer_.read_header(
@@ -123,7 +124,7 @@ void AuthContext::refresh_and_authenticate(AuthCallback done) {
   if (!identity_.has_doubtful_token() || !authorizer_.current_state().state.auth_enabled) {
     return finish_authentication(done);
   }
-  authorizer_.try_refresh_state(
+  authorizer_.state_sync().try_refresh(
       identity_.requester(),
       [self = shared_from_this(), done = std::move(done)](const AuthResult& failure) {
         if (failure) {
@@ -168,7 +169,7 @@ void AuthContext::finish_authentication(const AuthCallback& done) {
   name_client();
   if (AuthResult error = authorize_route()) {
     if (claim_refresh_before_denial(*error)) {
-      return authorizer_.try_refresh_state(
+      return authorizer_.state_sync().try_refresh(
           identity_.requester(), [self = shared_from_this(), done](const AuthResult& /*failure*/) {
             self->finish_authentication(done);
           });
@@ -204,9 +205,10 @@ AuthResult AuthContext::authorize_route() {
   }
   if (!authorizer_.current_state().state.auth_enabled) {
     if (!authorizer_.service().starts_open() && !identity_.has_certificate()) {
-      return kv::Error{kv::ErrorCode::unauthenticated,
-                       "authentication is not enabled, so this node accepts only clients with a "
-                       "certificate; pass -certs DIR/admin"};
+      return kv::error_with_advice(
+          kv::ErrorCode::unauthenticated,
+          "authentication is not enabled, so this node accepts only clients with a certificate",
+          "pass -certs DIR/admin");
     }
     return std::nullopt;
   }
@@ -214,9 +216,10 @@ AuthResult AuthContext::authorize_route() {
     return invalid_token_error();
   }
   if (user().empty() && identity_.credentials().certificate) {
-    return kv::Error{kv::ErrorCode::unauthenticated,
-                     "authentication required; under etcd's access rules, the certificate does not "
-                     "name the user of this request; send a token from POST /v1/login"};
+    return kv::error_with_advice(kv::ErrorCode::unauthenticated,
+                                 "authentication required; under etcd's access rules, the "
+                                 "certificate does not name the user of this request",
+                                 "send a token from POST /v1/login");
   }
   return user().empty() ? unauthenticated_error() : authorize_user(authorizer_.current_state());
 }
@@ -229,18 +232,17 @@ AuthResult AuthContext::authorize_user(const ActiveAuthState& active) const {
   const Permissions* permissions = active.permissions_of(user());
   if (permissions == nullptr && !identity_.has_token() &&
       identity_.credentials().certificate->is_member) {
-    return kv::Error{kv::ErrorCode::forbidden,
-                     fmt::format("the certificate belongs to member {}, which may only observe; "
-                                 "pass a client's certificate directory to -certs",
-                                 user())};
+    return kv::error_with_advice(
+        kv::ErrorCode::forbidden,
+        fmt::format("the certificate belongs to member {}, which may only observe", user()),
+        "pass a client's certificate directory to -certs");
   }
   if (permissions == nullptr) {
-    return kv::Error{
+    return kv::error_with_advice(
         kv::ErrorCode::forbidden,
-        fmt::format("the certificate belongs to {}, who is not a user; an administrator can create "
-                    "the user: graftd client user set {} ROLE",
-                    user(),
-                    user())};
+        fmt::format("the certificate belongs to {}, who is not a user", user()),
+        fmt::format("an administrator can create the user: graftd client user set {} ROLE",
+                    user()));
   }
   if (satisfies(*permissions, required_)) {
     return std::nullopt;
@@ -300,7 +302,7 @@ void AuthContext::on_access_revoked(std::function<void(const kv::Error&)> callba
   const bool is_registered = on_access_revoked_ != nullptr;
   on_access_revoked_ = std::move(callback);
   if (!is_registered) {
-    authorizer_.register_stream(shared_from_this());
+    authorizer_.streams().add(shared_from_this());
   }
 }
 
@@ -315,12 +317,12 @@ kv::Error AuthContext::audit_denial(kv::Error error) {
       error.code == kv::ErrorCode::unauthenticated && identity_.has_token();
   audit(is_invalid_token ? AuditKind::invalid_token : AuditKind::denied_request,
         meter_->record().method,
-        reason_of(error));
+        error.reason());
   return error;
 }
 
 kv::Error AuthContext::audit_failed_login(kv::Error error) {
-  audit(AuditKind::failed_login, meter_->record().method, reason_of(error));
+  audit(AuditKind::failed_login, meter_->record().method, error.reason());
   return error;
 }
 

@@ -148,7 +148,7 @@ class AuthContext : public std::enable_shared_from_this<AuthContext> {
   const std::string& user() const { return identity_.user(); }
 
  private:
-  friend class Authorizer;
+  friend class OpenStreams;
   friend class Submission;
 
   // Returns the least source of the users with which this route may be authorized.

@@ -40,11 +40,11 @@ AuthResult validate_change(AuthContext& auth_context,
     return std::nullopt;
   }
   if (!before.auth_enabled && !auth_context.identity().has_client_certificate()) {
-    return auth_context.audit_denial(
-        {kv::ErrorCode::conflict,
-         "until authentication is enabled, changing users, roles and tokens "
-         "requires a client certificate; create one with `graftd cert new -client "
-         "NAME`, and pass -certs to nodes and clients"});
+    return auth_context.audit_denial(kv::error_with_advice(
+        kv::ErrorCode::conflict,
+        "until authentication is enabled, changing users, roles and tokens requires a client "
+        "certificate",
+        "create one with `graftd cert new -client NAME`, and pass -certs to nodes and clients"));
   }
   return check_lockout(before, after, auth_context.user());
 }
@@ -71,7 +71,7 @@ void write_auth_state(const AuthOperation& op,
     op.context->audit_allowed(changes);
     done();
   };
-  op.context->authorizer().write_state(before, after, op.deadline, on_response);
+  op.context->authorizer().state_sync().write(before, after, op.deadline, on_response);
 }
 
 // Does the work of update_auth_state() for a caller that has its turn. It can still conflict with
@@ -193,8 +193,8 @@ void issue_login_token(const AuthOperation& op,
     return done(*shared);
   }
   if (!authorizer.service().try_count_new_login(login.user, authorizer_of(op).now())) {
-    return op.fail(op.context->audit_failed_login(
-        {kv::ErrorCode::busy, "this user logs in too often; reuse a token, or wait a second"}));
+    return op.fail(op.context->audit_failed_login(kv::error_with_advice(
+        kv::ErrorCode::busy, "this user logs in too often", "reuse a token, or wait a second")));
   }
   const IssuedToken token = generate_token({.user = login.user,
                                             .expires_at = now + authorizer.service().login_ttl(),
@@ -215,7 +215,7 @@ void queue_login(const AuthOperation& op,
                  const LoginRequest& login,
                  const std::string& hash,
                  const TokenCallback& done) {
-  authorizer_of(op).run_update_in_turn([=](const std::function<void()>& on_finished) {
+  authorizer_of(op).updates().run_in_turn([=](const std::function<void()>& on_finished) {
     const AuthOperation turn{op.context, op.deadline, ending_turn(op.fail, on_finished)};
     issue_login_token(after_waiting(turn, queued_at), login, hash, ending_turn(done, on_finished));
   });
@@ -237,7 +237,7 @@ void check_password(const AuthOperation& op, const LoginRequest& login, const To
     requester.user = administrators_turn;
   }
   const auto matches = std::make_shared<bool>(false);
-  authorizer.run_hash_job(
+  authorizer.hash_jobs().run(
       requester,
       make_is_awaited(op),
       [matches, hash, password = login.password, cost = authorizer.service().bcrypt_cost()] {
@@ -257,22 +257,22 @@ void check_password(const AuthOperation& op, const LoginRequest& login, const To
 }  // namespace
 
 void read_auth_state(const AuthOperation& op, std::function<void(const ActiveAuthState&)> done) {
-  op.context->authorizer().refresh_state(op.deadline, on_success(op, [op, done = std::move(done)] {
-                                           const auto active =
-                                               op.context->authorizer().service().current_state();
-                                           const AuthResult error = op.context->authorize_route();
-                                           if (error) {
-                                             op.fail(op.context->audit_denial(*error));
-                                           } else {
-                                             done(*active);
-                                           }
-                                         }));
+  op.context->authorizer().state_sync().refresh(
+      op.deadline, on_success(op, [op, done = std::move(done)] {
+        const auto active = op.context->authorizer().service().current_state();
+        const AuthResult error = op.context->authorize_route();
+        if (error) {
+          op.fail(op.context->audit_denial(*error));
+        } else {
+          done(*active);
+        }
+      }));
 }
 
 void update_auth_state(const AuthOperation& op,
                        const AuthEdit& edit,
                        const std::function<void()>& done) {
-  authorizer_of(op).run_update_in_turn([=](const std::function<void()>& on_finished) {
+  authorizer_of(op).updates().run_in_turn([=](const std::function<void()>& on_finished) {
     const AuthOperation turn{op.context, op.deadline, ending_turn(op.fail, on_finished)};
     apply_edit(turn, edit, ending_turn(done, on_finished));
   });
@@ -294,7 +294,7 @@ void hash_new_password(const AuthOperation& op,
   Requester requester = op.context->identity().requester();
   requester.user = administrators_turn;
   const auto hash = std::make_shared<std::string>();
-  op.context->authorizer().run_hash_job(
+  op.context->authorizer().hash_jobs().run(
       requester,
       make_is_awaited(op),
       [hash, password = std::move(password), cost = authorizer_of(op).service().bcrypt_cost()] {
@@ -330,9 +330,9 @@ void log_in(const AuthOperation& op, const LoginRequest& login, const TokenCallb
     check_password(op, login, done);
   });
   if (authorizer.current_state().source == AuthSource::cluster) {
-    authorizer.try_refresh_state(op.context->identity().requester(), on_refreshed);
+    authorizer.state_sync().try_refresh(op.context->identity().requester(), on_refreshed);
   } else {
-    authorizer.refresh_state(op.deadline, on_refreshed);
+    authorizer.state_sync().refresh(op.deadline, on_refreshed);
   }
 }
 

@@ -1,11 +1,11 @@
 #pragma once
 
 #include "core/auth/auth_state.hpp"
+#include "core/hash/bcrypt.hpp"
 #include "core/kv/auth_record.hpp"
 #include "net/auth/access_rules.hpp"
 #include "net/auth/audit_log.hpp"
 #include "net/auth/hash_queue.hpp"
-#include "net/auth/password_hash.hpp"
 #include "net/clients/client_budget.hpp"
 #include "net/clients/peer_identity.hpp"
 

@@ -29,9 +29,9 @@ void ClientIdentity::identify(bool uses_protected_route) {
   const AccessToken* token = find_token();
   const WallInstant now = token != nullptr ? authorizer_.wall_now() : WallInstant{};
   if (token != nullptr && !token->is_expired(now) &&
-      authorizer_.verify_secret(token_secret_, *token)) {
+      authorizer_.secrets().verify(token_secret_, *token)) {
     user_ = token->user;
-    authorizer_.record_token_use(token_id_, *token, now);
+    authorizer_.token_extender().record_use(token_id_, *token, now);
     if (const ActiveAuthState& active = authorizer_.current_state(); active.state.auth_enabled) {
       identify_account(active.trust_of(user_));
     }
@@ -87,7 +87,7 @@ bool ClientIdentity::is_token_still_accepted() const {
 
 void ClientIdentity::record_token_use(WallInstant now) const {
   if (const AccessToken* token = user_.empty() ? nullptr : find_token()) {
-    authorizer_.record_token_use(token_id_, *token, now);
+    authorizer_.token_extender().record_use(token_id_, *token, now);
   }
 }
 

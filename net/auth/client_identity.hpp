@@ -95,7 +95,7 @@ class ClientIdentity {
   // login token still counts, but a token to which an administrator gave a lifetime does not.
   bool is_token_still_accepted() const;
 
-  // Passes the token that identified the client, if any, to Authorizer::record_token_use().
+  // Passes the token that identified the client, if any, to TokenExtender::record_use().
   void record_token_use(WallInstant now) const;
 
  private:

@@ -30,7 +30,7 @@ void Submission::authorize() && {
   KeyAccess access = key_access_of(request_);
   if (AuthResult error = context.authorize_keys(access)) {
     if (involves_leader(request_) && context.claim_refresh_before_denial(*error)) {
-      return authorizer.try_refresh_state(
+      return authorizer.state_sync().try_refresh(
           context.identity().requester(),
           [self = std::move(*this)](const AuthResult& /*failure*/) mutable {
             std::move(self).authorize();
@@ -104,8 +104,9 @@ void Submission::on_response(const KeyAccess& access, const replica::ClientRespo
     }
   }
   if (rejection != nullptr && rejection->code == kv::ErrorCode::forbidden) {
-    // The replica denied the request, so it has not been audited yet.
-    context.audit_denial(*rejection);
+    // The replica denied the request, so it has not been audited yet. If the leader has
+    // forwarded the error, it no longer tells its reason from its advice.
+    context.audit_denial(kv::forbidden_lease_error());
   }
   // A watch can wait for a long time, so check that the user may still read its keys.
   const bool is_watch = std::holds_alternative<kv::WatchRequest>(request_);
@@ -141,7 +142,7 @@ void Submission::resubmit() && {
   if (has_newer_state) {
     identify(std::nullopt);
   } else {
-    context->authorizer().refresh_state(deadline, std::move(identify));
+    context->authorizer().state_sync().refresh(deadline, std::move(identify));
   }
 }
 

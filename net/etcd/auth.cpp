@@ -24,12 +24,16 @@ constexpr std::string_view etcd_error_prefix = "etcdserver: ";
 // Returns an error that to_auth_status() converts to FAILED_PRECONDITION with etcd's message
 // `text`.
 kv::Error precondition_error(std::string_view text) {
-  return {kv::ErrorCode::conflict, std::string(etcd_error_prefix).append(text)};
+  return {.code = kv::ErrorCode::conflict,
+          .message = std::string(etcd_error_prefix).append(text),
+          .is_etcd_text = true};
 }
 
 // Like precondition_error(), but for INVALID_ARGUMENT.
 kv::Error auth_argument_error(std::string_view text) {
-  return {kv::ErrorCode::bad_request, std::string(etcd_error_prefix).append(text)};
+  return {.code = kv::ErrorCode::bad_request,
+          .message = std::string(etcd_error_prefix).append(text),
+          .is_etcd_text = true};
 }
 
 kv::Error invalid_management() { return auth_argument_error("invalid auth management"); }
@@ -41,7 +45,7 @@ kv::Error role_not_found() { return precondition_error("role name not found"); }
 // Converts a failed response to a gRPC status, keeping the message of the errors above.
 grpc::Status to_auth_status(const kv::Response& body) {
   const auto* error = std::get_if<kv::Error>(&body);
-  return error != nullptr && error->message.starts_with(etcd_error_prefix)
+  return error != nullptr && error->is_etcd_text
              ? grpc::Status{to_grpc_status(*error).code, error->message}
              : to_grpc_status(body);
 }
@@ -209,7 +213,7 @@ auth::AuthResult add_role(auth::AuthState& state,
 // repeated if it times out, because an election can take longer.
 void send_auth_status(const AuthCall<pb::AuthStatusResponse>& call) {
   auth::Authorizer& authorizer = call.context->authorizer();
-  const Instant timeout = authorizer.now() + auth::Authorizer::refresh_timeout;
+  const Instant timeout = authorizer.now() + auth::StateSync::refresh_timeout;
   const auto on_read = [call, timeout, &authorizer](const auth::AuthResult& failure) {
     if (const Instant now = authorizer.now(); failure) {
       return now >= timeout && now < call.op.deadline ? send_auth_status(call)
@@ -221,7 +225,7 @@ void send_auth_status(const AuthCall<pb::AuthStatusResponse>& call) {
     response.set_authrevision(active.revision.value);
     call.send_response(std::move(response));
   };
-  authorizer.try_refresh_state(call.op.context->identity().requester(), on_read);
+  authorizer.state_sync().try_refresh(call.op.context->identity().requester(), on_read);
 }
 
 }  // namespace

@@ -116,7 +116,7 @@ grpc::Status member_change_status(const kv::Response& body) {
                                 std::pair(errors::not_enough_started, Code::failed_precondition)};
   const auto* error = std::get_if<kv::Error>(&body);
   for (const auto& [message, code] : codes) {
-    if (error != nullptr && error->message.substr(0, error->message.find(':')) == message) {
+    if (error != nullptr && errors::is(*error, message)) {
       return etcd_error(code, message);
     }
   }
@@ -181,16 +181,16 @@ void handle_member_list(ServiceContext& context,
                         const pb::MemberListRequest& request,
                         const Responder<pb::MemberListResponse>& respond) {
   if (!request.linearizable()) {
-    return send_member_list(context, false, respond);
+    return send_member_list(context, /*committed_only=*/false, respond);
   }
   auth::Authorizer& authorizer = context.authorizer();
-  authorizer.refresh_state(
+  authorizer.state_sync().refresh(
       authorizer.now() + context.request_timeout(),
       [self = context.shared_from_this(), respond](const auth::AuthResult& failure) {
         if (failure) {
           respond(to_grpc_status(*failure));
         } else {
-          send_member_list(*self, true, respond);
+          send_member_list(*self, /*committed_only=*/true, respond);
         }
       });
 }

@@ -120,14 +120,14 @@ void Handler::start(bool requires_leader) {
 
 void Handler::await_election() {
   auth::Authorizer& authorizer = context_->authorizer();
-  authorizer.refresh_state(authorizer.now() + context_->options().election_timeout,
-                           if_alive([this](const auth::AuthResult& failure) {
-                             if (failure) {
-                               abort(no_leader_error());
-                             } else {
-                               authenticate();
-                             }
-                           }));
+  authorizer.state_sync().refresh(authorizer.now() + context_->options().election_timeout,
+                                  if_alive([this](const auth::AuthResult& failure) {
+                                    if (failure) {
+                                      abort(no_leader_error());
+                                    } else {
+                                      authenticate();
+                                    }
+                                  }));
 }
 
 void Handler::authenticate() {

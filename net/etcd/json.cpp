@@ -259,7 +259,7 @@ void append_value(std::string& out,
       out += get(&Reflection::GetBool, &Reflection::GetRepeatedBool) ? "true" : "false";
       return;
     default:
-      ensure(false, "a response has only fields of the supported types");
+      abort_on_invariant_violation("a response has only fields of the supported types");
   }
 }
 

@@ -123,7 +123,7 @@ constexpr std::array methods = {
                                "/etcdserverpb.Watch/Watch",
                                "/watch",
                                make_watch_handler,
-                               true),
+                               /*is_streaming=*/true),
     unary<handle_lease_grant>(
         auth::RequiredPermission::keys, "/etcdserverpb.Lease/LeaseGrant", "/lease/grant"),
     unary<handle_lease_revoke>(auth::RequiredPermission::keys,
@@ -194,7 +194,7 @@ constexpr std::array methods = {
                                 "/v3electionpb.Election/Observe",
                                 "/election/observe",
                                 make_observe_handler,
-                                true),
+                                /*is_streaming=*/true),
     unary<handle_resign>(
         auth::RequiredPermission::keys, "/v3electionpb.Election/Resign", "/election/resign"),
     unary<handle_auth_enable>(

@@ -48,7 +48,7 @@ class RangeHandler final : public ResultHandler {
     }
     add_header(response(), result, page->current_revision);
     add_range_fields(response(), options_, std::move(read_), page->result);
-    send_response(result, false);
+    send_response(result, /*was_applied=*/false);
   }
 
   RangeOptions options_;

@@ -121,7 +121,7 @@ void ResultHandler::send_next_piece() {
   const std::span<RangeOutput> lacking =
       response_encoder_.encode(wire_format(), piece, piece_bytes_max);
   if (!lacking.empty() && piece.empty()) {
-    charge_response(false);
+    charge_response(/*may_refuse=*/false);
     return read_batch(RangeBatch(lacking), &ResultHandler::send_next_piece);
   }
   // The field after a large value doubles the capacity, which is what the client is charged for.
@@ -131,7 +131,7 @@ void ResultHandler::send_next_piece() {
   const bool is_first = sent_bytes_ == 0;
   sent_bytes_ += piece.size();
   if (!response_encoder_.is_done()) {
-    charge_response(false);
+    charge_response(/*may_refuse=*/false);
     // The transport charges this piece until it has been sent.
     const std::size_t room = room_for_piece(response_encoder_.held_bytes());
     charge_.resize(charge_.amount() - std::min(room, piece.size()));

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "core/replica/base/effects.hpp"
+#include "core/replica/base/client_response.hpp"
 #include "net/auth/auth_context.hpp"
 #include "net/grpc/call.hpp"
 #include "net/grpc/call_stats.hpp"

@@ -33,7 +33,7 @@ class DeleteRangeHandler final : public ResultHandler {
     }
     add_header(response(), result, txn->revision);
     add_result_fields(response(), request_, txn->result.results);
-    send_response(result, true);
+    send_response(result, /*was_applied=*/true);
   }
 
   pb::DeleteRangeRequest request_;

@@ -120,7 +120,8 @@ void OutputEncoder::load_events(const WatchOutput& output,
     if (output.is_run(i)) {
       continue;
     }
-    bytes += held_event_overhead + event_size(events.emplace_back(event_to_send(output, i)), true);
+    bytes += held_event_overhead +
+             event_size(events.emplace_back(event_to_send(output, i)), /*prev_kv=*/true);
   }
   std::vector<kv::Value> values;
   for (const kv::Value* value : unloaded_values(events)) {

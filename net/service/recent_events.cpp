@@ -43,7 +43,7 @@ void RecentEvents::append(const kv::WatchBatch& batch) {
   const Revision first = dispatched_revision();
   for (const kv::WatchEvent& event : batch.events) {
     ensure(event.revision >= first, "the feed receives each revision once");
-    bytes_ += event_size(event, true);
+    bytes_ += event_size(event, /*prev_kv=*/true);
     events_.push_back(std::make_shared<const kv::WatchEvent>(event));
   }
   undispatched_ = batch.events.size();
@@ -104,7 +104,7 @@ void RecentEvents::drop_later_parts() {
     return;
   }
   for (std::size_t i = 0; i < kv::watch_part_events_max; ++i) {
-    bytes_ -= event_size(*events_.back(), true);
+    bytes_ -= event_size(*events_.back(), /*prev_kv=*/true);
     events_.pop_back();
   }
 }
@@ -122,7 +122,7 @@ bool RecentEvents::free_dropped() {
     if (freed == recent_events_max) {
       return false;
     }
-    bytes_ -= event_size(*events_.front(), true);
+    bytes_ -= event_size(*events_.front(), /*prev_kv=*/true);
     events_.pop_front();
   }
   return true;

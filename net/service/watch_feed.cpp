@@ -38,7 +38,7 @@ WatchFeed::WatchFeed(auth::Authorizer& authorizer, WatchFeedOptions options)
       options_(std::move(options)),
       feed_id_(next_feed_id()),
       scheduler_(scheduler_callbacks()) {
-  auth_subscription_ = authorizer_.subscribe([this] { schedule_all(); });
+  auth_subscription_ = authorizer_.streams().subscribe([this] { schedule_all(); });
 }
 
 void WatchFeed::read_revisions(Revision keep_from, auth::ResponseCallback done) {

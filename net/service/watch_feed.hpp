@@ -1,6 +1,6 @@
 #pragma once
 
-#include "core/replica/base/effects.hpp"
+#include "core/replica/base/client_response.hpp"
 #include "net/auth/authorizer.hpp"
 #include "net/clients/round_robin.hpp"
 #include "net/service/encoded_events.hpp"

@@ -51,7 +51,7 @@ WatchSet::WatchSet(std::shared_ptr<WatchFeed> feed,
       auth_context_(std::move(auth_context)),
       account_(std::move(account)),
       step_(std::move(step)),
-      charge_(account_->charge(net::MemoryUse::standing, set_overhead)),
+      charge_(account_->charge(net::MemoryUse::lasting, set_overhead)),
       reauthorizer_(*auth_context_),
       output_encoder_(*feed_, *this, account_, turn_) {
   feed_->sets_.insert(this);
@@ -141,7 +141,7 @@ std::optional<kv::Error> WatchSet::insert(std::int64_t id,
   watch.options = std::move(options);
   watch.starts_in_future = start > following;
   watch.count_charge = std::move(count_charge);
-  watch.memory_charge = account_->charge(net::MemoryUse::standing, bytes);
+  watch.memory_charge = account_->charge(net::MemoryUse::lasting, bytes);
   large_watch_bytes_ += bytes > small_watch_bytes_max ? bytes : 0;
   ++feed_->watch_count_;
   if (watch.starts_in_future) {

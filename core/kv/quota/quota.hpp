@@ -216,7 +216,8 @@ class Quota {
 
   // Returns the history bytes of a put if they can cause its rejection, and otherwise 0.
   Cost history_growth(std::size_t key_bytes, std::optional<std::size_t> old_value_bytes) const {
-    return status_.is_strict ? change_cost(key_bytes, old_value_bytes, false) : Cost{};
+    return status_.is_strict ? change_cost(key_bytes, old_value_bytes, /*is_delete=*/false)
+                             : Cost{};
   }
 
   // Returns true if a put or a lease grant is allowed that adds up to `growth` in live data and

@@ -520,7 +520,7 @@ TEST_CASE_FIXTURE(AuthFixture, "unknown tokens share a read and do not lock out 
   const std::size_t requests_before = requests.size();
   Credentials junk = with_token("9.junk");
   junk.remote_address = "h:1";
-  for (std::size_t n = 0; n < Authorizer::waiting_refreshes_max + 10; ++n) {
+  for (std::size_t n = 0; n < StateSync::waiting_refreshes_max + 10; ++n) {
     std::make_shared<AuthContext>(authorizer, junk, RequiredPermission::keys, "a test")
         ->authenticate([](const AuthResult&) {});
   }

@@ -42,7 +42,7 @@ class AuthNode {
       auth_service.update_state(auth::AuthSource::cluster, {});
     }
     auth_service.set_change_callback(
-        [this] { post([this] { authorizer.reauthorize_streams(); }); });
+        [this] { post([this] { authorizer.streams().reauthorize(); }); });
   }
 
   ~AuthNode() { auth_service.hash_queue().stop(); }

@@ -94,7 +94,7 @@ TEST_CASE("a crowd keeps its watches against newcomers, and leaves room for requ
   for (int i = 0; i < 1500; ++i) {
     crowd.now += std::chrono::milliseconds(10);
     SmallBudget::Client& client = crowd.connect("agent", "host" + std::to_string(i));
-    client.hold(MemoryUse::standing, mib / 8);
+    client.hold(MemoryUse::lasting, mib / 8);
     if (client.account->try_charge(Resource::watches)) {
       watchers.push_back(&client);
     } else {
@@ -119,12 +119,12 @@ TEST_CASE_FIXTURE(SmallBudget, "a burst of requests and responses refuses no wat
 
 TEST_CASE_FIXTURE(SmallBudget, "another user gets a watch beside a crowd, and then displaces it") {
   Client& crowd = connect("agent");
-  crowd.hold(MemoryUse::standing, 50 * mib);
+  crowd.hold(MemoryUse::lasting, 50 * mib);
   Client& other = connect("alice");
   CHECK_FALSE(crowd.take(Resource::watches));
   CHECK(other.take(Resource::watches));
   CHECK(crowd.evictions == 0);
-  other.hold(MemoryUse::standing, 3 * mib);
+  other.hold(MemoryUse::lasting, 3 * mib);
   CHECK(other.take(Resource::watches));
   CHECK(crowd.evictions == 1);
 }
@@ -146,7 +146,7 @@ TEST_CASE_FIXTURE(SmallBudget, "the oldest request runs although waiting input f
 TEST_CASE_FIXTURE(SmallBudget, "short responses pass a waiting large one, and do not starve it") {
   constexpr std::size_t short_bytes = 128 << 10;
   Client& client = connect("alice");
-  client.hold(MemoryUse::standing, 43 * mib);
+  client.hold(MemoryUse::lasting, 43 * mib);
   Charge slow = client.account->charge(MemoryUse::response, 5 * mib);
   Turn large;
   REQUIRE(!client.account->try_reserve(MemoryUse::response, 8 * mib, large));
@@ -192,7 +192,7 @@ TEST_CASE_FIXTURE(SmallBudget, "a request that has left or no longer asks delays
 TEST_CASE_FIXTURE(SmallBudget,
                   "the slow uploads of one user do not delay a user with more memory") {
   Client& apiserver = connect("apiserver");
-  apiserver.hold(MemoryUse::standing, 30 * mib);
+  apiserver.hold(MemoryUse::lasting, 30 * mib);
   Client& slow = connect("slow");
   slow.hold(MemoryUse::upload, 21 * mib);
   CHECK(apiserver.reserve(MemoryUse::upload, 3 * mib));
@@ -213,7 +213,7 @@ TEST_CASE_FIXTURE(SmallBudget,
 TEST_CASE_FIXTURE(SmallBudget, "leaked streams leave room for new connections") {
   Client& leaking = connect("alice");
   while (leaking.account->can_keep_stream()) {
-    leaking.hold(MemoryUse::standing, 64 << 10);
+    leaking.hold(MemoryUse::lasting, 64 << 10);
   }
   Client& other = connect("alice");
   CHECK(other.evictions == 0);
@@ -251,7 +251,7 @@ TEST_CASE_FIXTURE(SmallBudget, "anonymous connections use free memory, and give 
   Client& user = connect("alice");
   for (int i = 0; i < 3; ++i) {
     now += std::chrono::seconds(1);
-    connect("").hold(MemoryUse::standing, i < 2 ? 30 * mib : 3 * mib);
+    connect("").hold(MemoryUse::lasting, i < 2 ? 30 * mib : 3 * mib);
   }
   CHECK(budget->stats().evictions.memory == 0);
   CHECK(user.take(Resource::watches));

@@ -62,7 +62,7 @@ struct SimulatedClient {
   std::size_t request_bytes = 0;
   std::size_t response_bytes = 0;
   std::shared_ptr<net::ClientAccount> account{};
-  std::vector<net::Charge> standing{};
+  std::vector<net::Charge> lasting{};
   std::list<SimulatedCall> open_calls{};
 };
 
@@ -128,7 +128,7 @@ class Simulation {
       client.response_bytes = response_bytes;
       client.account = budget_->open_account("10.0.0." + std::to_string(number % hosts) + ":1",
                                              [this, &client](Resource) { on_evicted(client); });
-      client.standing.push_back(client.account->charge(MemoryUse::standing, connection_bytes));
+      client.lasting.push_back(client.account->charge(MemoryUse::lasting, connection_bytes));
       if (client.login_ticks == 0) {
         log_in(client);
       }
@@ -170,7 +170,7 @@ class Simulation {
     for (SimulatedClient& client : clients_) {
       if (client.account->is_evicted()) {
         client.open_calls.clear();
-        client.standing.clear();
+        client.lasting.clear();
       }
     }
     return before - budget_->stats().used.memory;
@@ -208,8 +208,8 @@ class Simulation {
     }
     for (; client.watches > 0; --client.watches) {
       if (net::Charge watch = client.account->try_charge(Resource::watches)) {
-        client.standing.push_back(std::move(watch));
-        client.standing.push_back(client.account->charge(MemoryUse::standing, 1024));
+        client.lasting.push_back(std::move(watch));
+        client.lasting.push_back(client.account->charge(MemoryUse::lasting, 1024));
       }
     }
     for (; client.calls > 0; --client.calls) {
