@@ -164,20 +164,6 @@ void create_directories(const std::string& path, mode_t mode, mode_t parent_mode
 
 }  // namespace
 
-FileDescriptor::~FileDescriptor() {
-  if (descriptor_ >= 0) {
-    close(descriptor_);
-  }
-}
-
-FileDescriptor::FileDescriptor(FileDescriptor&& other) noexcept
-    : descriptor_(std::exchange(other.descriptor_, -1)) {}
-
-FileDescriptor& FileDescriptor::operator=(FileDescriptor&& other) noexcept {
-  std::swap(descriptor_, other.descriptor_);
-  return *this;
-}
-
 std::string member_directory(const std::string& data_directory) {
   return without_trailing_slashes(data_directory) + "/member";
 }

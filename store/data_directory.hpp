@@ -1,5 +1,7 @@
 #pragma once
 
+#include "store/file_descriptor.hpp"
+
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
@@ -48,28 +50,6 @@
 namespace graftd::store {
 
 class File;
-
-// Owns a POSIX file descriptor and closes it on destruction. A negative value means no descriptor.
-class FileDescriptor {
- public:
-  // Takes ownership of the given open file descriptor. The default, -1, creates an empty object.
-  explicit FileDescriptor(int get = -1) : descriptor_(get) {}
-
-  // Closes the descriptor, if there is one.
-  ~FileDescriptor();
-  FileDescriptor(FileDescriptor&& other) noexcept;
-  // Swaps the descriptors, so the one held before is closed when `other` is destroyed.
-  FileDescriptor& operator=(FileDescriptor&& other) noexcept;
-
-  // Returns true if this object holds a descriptor.
-  explicit operator bool() const { return descriptor_ >= 0; }
-
-  // Returns the descriptor without giving up ownership, or a negative value if there is none.
-  int get() const { return descriptor_; }
-
- private:
-  int descriptor_;
-};
 
 // How far the loading of a database has come. Any thread may read the fields.
 struct LoadProgress {
@@ -222,13 +202,18 @@ class NoSpaceError : public StoreError {
   using StoreError::StoreError;
 };
 
-// Thrown at startup if a file fails verification, or if the device fails to read it. A wrong
-// permission and an unknown format are plain StoreErrors.
-struct DamagedFileError : StoreError {
-  explicit DamagedFileError(const std::string& problem_, const char* advice = damage_advice)
+// Thrown at startup if the stored data fails verification. The message is `problem` and `advice`.
+struct VerificationError : StoreError {
+  explicit VerificationError(const std::string& problem_, const char* advice = damage_advice)
       : StoreError(problem_ + advice), problem(problem_) {}
 
   std::string problem;
+};
+
+// Thrown at startup if a file is damaged, or if the device fails to read it. A wrong permission and
+// an unknown format are plain StoreErrors.
+struct DamagedFileError : VerificationError {
+  using VerificationError::VerificationError;
 };
 
 // Thrown if the device fails to read a file (EIO). The error may pass.

@@ -83,7 +83,7 @@ void configure_heap() {
   }
   limit_thread_stacks();
   write_control("arena.0.retain_grow_limit", region_bytes_max);
-  write_control("background_thread", true);
+  write_control("background_thread", /*value=*/true);
 }
 
 std::optional<HeapStats> read_heap_stats() {
@@ -96,8 +96,12 @@ std::optional<HeapStats> read_heap_stats() {
                    .resident = read_control<std::size_t>("stats.resident")};
 }
 
-DenseAllocationScope::DenseAllocationScope() { write_control("thread.tcache.enabled", false); }
+DenseAllocationScope::DenseAllocationScope() {
+  write_control("thread.tcache.enabled", /*value=*/false);
+}
 
-DenseAllocationScope::~DenseAllocationScope() { write_control("thread.tcache.enabled", true); }
+DenseAllocationScope::~DenseAllocationScope() {
+  write_control("thread.tcache.enabled", /*value=*/true);
+}
 
 }  // namespace graftd::store

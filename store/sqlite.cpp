@@ -141,8 +141,8 @@ Database::Database(const std::string& path, Journal journal, const char* vfs) {
   if (code != SQLITE_OK) {
     throw_sqlite_error(handle, code);
   }
-  set_option(SQLITE_DBCONFIG_DEFENSIVE, "defensive", true);
-  set_option(SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, "no_ckpt_on_close", true);
+  set_option(SQLITE_DBCONFIG_DEFENSIVE, "defensive", /*is_enabled=*/true);
+  set_option(SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, "no_ckpt_on_close", /*is_enabled=*/true);
   sqlite3_wal_hook(handle, on_wal_commit, wal_pages_.get());
   set_pragma("trusted_schema", "OFF", "0");
   // Debian's SQLite overwrites deleted data by default. Each page of an old value would be
@@ -166,9 +166,9 @@ Database::Database(const std::string& path, Journal journal, const char* vfs) {
 // https://www.sqlite.org/c3ref/c_dbconfig_defensive.html#sqlitedbconfigresetdatabase
 void Database::clear() {
   query_integer("SELECT count(*) FROM sqlite_schema");  // Keeps the journal mode.
-  set_option(SQLITE_DBCONFIG_RESET_DATABASE, "reset_database", true);
+  set_option(SQLITE_DBCONFIG_RESET_DATABASE, "reset_database", /*is_enabled=*/true);
   execute("VACUUM");
-  set_option(SQLITE_DBCONFIG_RESET_DATABASE, "reset_database", false);
+  set_option(SQLITE_DBCONFIG_RESET_DATABASE, "reset_database", /*is_enabled=*/false);
 }
 
 void Database::set_option(int option, const char* name, bool is_enabled) {

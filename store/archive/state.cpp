@@ -105,7 +105,7 @@ State read_state(Archive& archive,
   for (const ArchiveFile* const& file : files) {
     archive.report_progress(static_cast<std::size_t>(&file - files.data()), files.size());
     if (!file->is_base) {
-      const Segment& segment = archive.segment(*file, true);
+      const Segment& segment = archive.segment(*file, /*with_values=*/true);
       if (!previous_hash.empty() && segment.header().previous_hash != previous_hash) {
         archive.throw_damage(*file, "it does not continue the segment before it");
       }

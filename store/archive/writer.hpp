@@ -3,7 +3,7 @@
 #include "store/archive/archive.hpp"
 #include "store/archive/disk_space.hpp"
 #include "store/data_directory.hpp"
-#include "store/private_file.hpp"
+#include "store/files/private_file.hpp"
 
 #include <cstdint>
 #include <functional>

@@ -87,14 +87,37 @@ void add_record(Wal& wal, const etcd_log::Record& record) {
   wal.crc = record.crc();
 }
 
+std::uint32_t reverse_bits(std::uint32_t bits) {
+  std::uint32_t reversed = 0;
+  for (unsigned position = 0; position < 32; ++position) {
+    const std::uint32_t bit = (bits >> position) & 1U;
+    reversed |= bit << (31 - position);
+  }
+  return reversed;
+}
+
+// The sizes of a record and of the zeros that pad it to a multiple of 8 bytes.
+struct FrameSize {
+  std::size_t record = 0;
+  std::size_t padding = 0;
+};
+
+// The lower 7 bytes of the length field have the size of the record. If the top bit of the highest
+// byte is set, that byte's lowest three bits have the size of the padding. See decodeFrameSize() in
+// etcd's server/storage/wal/decoder.go.
+FrameSize decode_frame_size(std::uint64_t length) {
+  const std::uint64_t highest_byte = length >> 56;
+  const bool is_padded = (highest_byte & 0x80U) != 0;
+  return {.record = length & 0x00FF'FFFF'FFFF'FFFFU, .padding = is_padded ? highest_byte & 7U : 0};
+}
+
 }  // namespace
 
-// Boost takes the initial remainder in the unreflected bit order.
+// etcd chains its checksums: each one continues from the finished CRC of the records before it. A
+// finished CRC is the remainder, inverted and with its bits reflected. Boost starts from a plain
+// remainder, so both steps are undone.
 std::uint32_t crc32c(std::string_view bytes, std::uint32_t previous) {
-  std::uint32_t remainder = 0;
-  for (unsigned bit = 0; bit < 32; ++bit) {
-    remainder = remainder << 1U | (~previous >> bit & 1U);
-  }
+  const std::uint32_t remainder = reverse_bits(~previous);
   boost::crc_optimal<32, 0x1EDC6F41, 0xFFFFFFFF, 0xFFFFFFFF, true, true> crc(remainder);
   crc.process_bytes(bytes.data(), bytes.size());
   return crc.checksum();
@@ -108,8 +131,7 @@ void Wal::add_segment(std::string_view bytes, bool is_last) {
     if (length == 0) {
       return;
     }
-    const std::size_t size = length & ((std::uint64_t{1} << 56) - 1);
-    const std::size_t padding = length >> 63 != 0 ? length >> 56 & 7 : 0;
+    const auto [size, padding] = decode_frame_size(length);
     const std::size_t begin = offset + length_bytes;
     const std::size_t end = begin + size + padding;
     // The first segment that is read begins with the CRC of its predecessors.

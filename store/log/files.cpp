@@ -37,7 +37,7 @@ constexpr std::size_t wal_bytes_max = std::size_t{1} << 30;
 [[noreturn]] void throw_foreign(const DataDirectory& directory,
                                 const std::string& name,
                                 const std::string& problem) {
-  throw StoreError(directory.path_of(name) + " " + problem + damage_advice);
+  throw VerificationError(directory.path_of(name) + " " + problem);
 }
 
 void check_node_id(const DataDirectory& directory, const NodeId& stored, const NodeId& expected) {
@@ -280,7 +280,7 @@ std::string encode_synced_file(StorageId owner, const HardStateRow& row, Index c
 const char* repair_small_file(DataDirectory& directory, VerifiedLog& log) {
   if (!reread_from_device(directory, "identity") ||
       !decode_identity_file(directory.read("identity", identity_file_bytes_max).value_or(""))) {
-    write_identity_file(directory, log, false);
+    write_identity_file(directory, log, LogUse::open);
     return "identity";
   }
   if (!reread_from_device(directory, "incarnations") ||
@@ -353,7 +353,7 @@ void begin_incarnation(DataDirectory& directory, VerifiedLog& log, Incarnation m
   raft::Identity& identity = log.identity;
   Segment& segment = *log.current;
   if (log.is_first_start) {
-    write_identity_file(directory, log, false);
+    write_identity_file(directory, log, LogUse::open);
   }
   const bool is_recorded = read_identity_file(directory)->segment == segment.row.segment;
   if (!log.previous && is_recorded) {
@@ -365,7 +365,7 @@ void begin_incarnation(DataDirectory& directory, VerifiedLog& log, Incarnation m
       segment.database.checkpoint();
     }
     if (segment.wal_is_torn) {
-      write_identity_file(directory, log, true);
+      write_identity_file(directory, log, LogUse::closed);
       segment.database.checkpoint_and_truncate_wal();
     }
     identity.incarnation =
@@ -382,7 +382,7 @@ void begin_incarnation(DataDirectory& directory, VerifiedLog& log, Incarnation m
                                  directory.path_of(segment_file(segment.row.segment)),
                                  error.what()));
   }
-  write_identity_file(directory, log, false);
+  write_identity_file(directory, log, LogUse::open);
 }
 
 bool can_checkpoint(const DataDirectory& directory, Segment& segment) {
@@ -420,7 +420,8 @@ void discard_previous_segment(DataDirectory& directory, const VerifiedLog& log) 
   }
 }
 
-void write_identity_file(DataDirectory& directory, VerifiedLog& log, bool clean_shutdown) {
+void write_identity_file(DataDirectory& directory, VerifiedLog& log, LogUse use) {
+  const bool clean_shutdown = use == LogUse::closed;
   IdentityFile file{
       log.identity, log.current->row.segment, log.current->row.writes, clean_shutdown};
   if (clean_shutdown) {

@@ -132,9 +132,12 @@ bool can_checkpoint(const DataDirectory& directory, Segment& segment);
 // entries after the base. Leaves an empty file. Throws StoreError.
 void discard_previous_segment(DataDirectory& directory, const VerifiedLog& log);
 
-// Atomically replaces the `identity` file with one that describes `log`. With `clean_shutdown`,
-// the current segment must have been checkpointed. Durable on return. Throws StoreError.
-void write_identity_file(DataDirectory& directory, VerifiedLog& log, bool clean_shutdown);
+// What the `identity` file says about the log. `closed` marks a clean shutdown.
+enum class LogUse : std::uint8_t { open, closed };
+
+// Atomically replaces the `identity` file with one that describes `log`. With LogUse::closed, the
+// current segment must have been checkpointed. Durable on return. Throws StoreError.
+void write_identity_file(DataDirectory& directory, VerifiedLog& log, LogUse use);
 
 // Rereads the `identity` and `incarnations` files. Writes a damaged one again, and returns its
 // name. Returns null if both are intact. Throws StoreError.

@@ -5,8 +5,8 @@
 
 // The file `incarnations` stores the recent incarnations (starts) of this data directory and the
 // last known incarnation of each peer. Raft uses them to detect a disk that was rolled back
-// (core/raft/incarnations.cpp). It also has the other reasons to distrust the directory: a known
-// loss of writes, and the record of core/integrity.
+// (core/raft/rollback_records.hpp). It also has the other reasons to distrust the directory: a
+// known loss of writes, and the record of core/integrity.
 
 namespace graftd::store::log {
 

@@ -110,7 +110,7 @@ struct LogStore::Impl {
         return;
       }
       database().checkpoint();
-      write_identity_file(directory, *log, true);
+      write_identity_file(directory, *log, LogUse::closed);
       database().checkpoint_and_truncate_wal();
     } catch (const std::exception&) {
       return;
@@ -246,7 +246,7 @@ void LogStore::Impl::run_maintenance(int pages, int delay_pages) {
   } else if (database().wal_pages() >= recorded_wal_pages + 2 * pages) {
     // A WAL that is cut between two transactions looks valid. This limits what can go unnoticed.
     recorded_wal_pages = database().wal_pages();
-    try_with_space([&] { write_identity_file(directory, *log, false); });
+    try_with_space([&] { write_identity_file(directory, *log, LogUse::open); });
   }
 }
 
@@ -294,7 +294,7 @@ void LogStore::Impl::record_segment() {
     Transaction transaction(database());
     rewrite_metadata_rows(statements(), log->identity, row(), base);
     transaction.commit();
-    write_identity_file(directory, *log, false);
+    write_identity_file(directory, *log, LogUse::open);
     wal_is_new = false;
     is_identity_file_stale = false;
   }
@@ -573,7 +573,7 @@ void LogStore::force_new_cluster(const ClusterId& cluster, const raft::LogWrite&
   raft::Identity& identity = impl_->log->identity;
   identity.cluster = {};
   try {
-    write_identity_file(impl_->directory, *impl_->log, false);
+    write_identity_file(impl_->directory, *impl_->log, LogUse::open);
     identity.cluster = cluster;
     Transaction transaction(impl_->database());
     write_identity_row(impl_->statements(), identity);
@@ -583,7 +583,7 @@ void LogStore::force_new_cluster(const ClusterId& cluster, const raft::LogWrite&
     transaction.commit();
     impl_->log->incarnations = {impl_->log->incarnations.peers};
     write_incarnations_file(impl_->directory, identity, impl_->log->incarnations);
-    write_identity_file(impl_->directory, *impl_->log, false);
+    write_identity_file(impl_->directory, *impl_->log, LogUse::open);
   } catch (const std::exception& error) {
     abort_on_failed_write(impl_->path(), error);
   }

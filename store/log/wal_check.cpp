@@ -70,7 +70,7 @@ void rebuild_header(std::string& wal) {
       store_big_endian32(wal, 8, page_bytes);
       wal.replace(16, 8, wal.substr(second + 8, 8));
       Checksum checksum;
-      checksum.add(wal.substr(0, 24), false);
+      checksum.add(wal.substr(0, 24), /*big_endian_words=*/false);
       return checksum.store(wal, 24);
     }
   }

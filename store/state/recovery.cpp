@@ -112,7 +112,7 @@ void load_block(VerifiedState& state, const Block& block) {
     return;  // Left by an interrupted save. The next save deletes it.
   }
   state.usage.next_number = block.number + 1;
-  std::vector<StoredVersion> versions = decode_versions(block, true);
+  std::vector<StoredVersion> versions = decode_versions(block, /*keeps_damage=*/true);
   verify_values(state, {block.generation, block.number}, versions);
   for (kv::KeyVersion& version : versions) {
     state.usage.add(version);

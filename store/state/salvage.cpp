@@ -58,8 +58,8 @@ StoreError needed_value_error(const std::string& user, const std::string& defect
 }
 
 std::string without_advice(const StoreError& error) {
-  const std::string message = error.what();
-  return message.substr(0, message.find(damage_advice));
+  const auto* verification = dynamic_cast<const VerificationError*>(&error);
+  return verification != nullptr ? verification->problem : error.what();
 }
 
 // Collects the keys that `txn` writes or not depending on the state.
@@ -123,7 +123,9 @@ FinalState apply_log(kv::Snapshot snapshot,
     result.position = position_of(entry);
     auto unlimited = kv::WorkBudget::blocking();
     const kv::Response response =
-        state.apply(entry, result.configuration.hash_key, unlimited, false).value().response;
+        state.apply(entry, result.configuration.hash_key, unlimited, /*wants_response=*/false)
+            .value()
+            .response;
     if (const kv::Txn* txn = kv::find_txn(*command); txn != nullptr && !is_exact) {
       collect_conditional_keys(*txn, std::holds_alternative<kv::Error>(response), doubtful_keys);
     }
@@ -504,7 +506,7 @@ class StateSalvage {
     try {
       Statement row(state_.database, "SELECT vals FROM block WHERE rowid = ?");
       block.values = row.bind(rowid).step() ? row.blob(0) : "";
-      versions = decode_versions(block, true);
+      versions = decode_versions(block, /*keeps_damage=*/true);
     } catch (const std::runtime_error&) {
       has_values = false;
       for (const BlockEntry& entry : decode_entries(block)) {
@@ -605,12 +607,12 @@ FinalState read_final_state(DataDirectory& directory) {
   const Log log = read_log(directory, refuse);
   const Position base{.index = {log.last_index.value - log.entries.size()}};
   if (!directory.contains("state.db") && base.index == Index{}) {
-    return apply_log({}, log, true, refuse);
+    return apply_log({}, log, /*is_exact=*/true, refuse);
   }
   // A damaged value matters only if the log needs it, or if it remains afterward.
   const auto state = open_and_verify_state(directory, log.identity, base);
   try {
-    FinalState result = apply_log(release_snapshot(*state), log, true, refuse);
+    FinalState result = apply_log(release_snapshot(*state), log, /*is_exact=*/true, refuse);
     if (const auto damaged = kv::find_damaged_values(result.store); !damaged.empty()) {
       throw needed_value_error("key " + kv::quote_key(damaged.front().key), state->value_damage);
     }

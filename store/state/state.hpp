@@ -31,13 +31,18 @@
 // keys and the MVCC history. Sessions and leases are opaque records in the `metadata` table.
 //
 //   state.hpp              StateStore, and Stores, which pairs it with the Raft log
+//   stored_snapshot.hpp    the open files, which the next four share
+//   deltas.hpp             saving a delta or restored values
+//   snapshot_replacer.hpp  saving and installing a complete snapshot
+//   space_reclaimer.hpp    deciding when to give space back
+//   snapshot_scrub.hpp     verifying the files while the node runs, and repairing them
 //   tables.hpp             the schema, the row checksums and the SQL statements
 //   blocks.hpp             the encoding of puts and deletes
 //   value_files.hpp        the files with the large values
 //   garbage_collector.hpp  removing the versions that compaction has made unreachable
 //   earlier_layout.hpp     refusing the directories of earlier builds
 //   recovery.hpp           loading and verifying the snapshot at startup
-//   scrub.hpp              verifying it again while the node runs
+//   scrub.hpp              the part of a scrub that rereads state.db
 //   salvage.hpp            reading the state of a stopped node, even if it is damaged
 //   wipe.hpp               deleting the files of a node
 //
@@ -58,8 +63,8 @@ namespace graftd::store::state {
 // After startup only one thread may use the object. The DataDirectory must outlive it. open()
 // throws StoreError if the stored data is invalid, and leaves it unchanged. Any later I/O failure
 // aborts the process, except for a full disk in try_write() and run_maintenance(). The methods that
-// write or scrub throw DamageError, and then change nothing. After one with Fault::state_file,
-// only a complete snapshot can be written.
+// write or scrub throw DamageError for damage that they cannot repair, and then change nothing.
+// After one with Fault::state_file, only a complete snapshot can be written.
 class StateStore {
  public:
   // Opens state.db, loads the snapshot and verifies that it is intact and belongs to `identity`.
@@ -105,9 +110,14 @@ class StateStore {
   // disk is full. If `garbage_bytes_min` is 0, no garbage and no free page is kept.
   bool run_maintenance(std::uint64_t garbage_bytes_min = default_garbage_bytes_min);
 
-  // Verifies about the next `bytes` of the files, and returns true at the end of a pass. Does
-  // nothing while a file is displaced.
-  bool scrub(std::uint64_t bytes);
+  struct ScrubResult {
+    bool is_complete = false;  // The step has finished a pass.
+    // Describes the damage that the step has found and repaired, if there was any.
+    std::optional<std::string> repaired_damage{};
+  };
+
+  // Verifies about the next `bytes` of the files. Does nothing while a file is displaced.
+  ScrubResult scrub(std::uint64_t bytes);
 
   // Returns the path of state.db or of an open value file if it was deleted, moved or replaced. See
   // DataDirectory::is_displaced().

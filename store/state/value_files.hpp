@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/kv/mvcc/value.hpp"
-#include "core/replica/base/effects.hpp"
+#include "core/replica/base/damage_found.hpp"
 #include "store/file.hpp"
 #include "store/paced_vfs.hpp"
 #include "store/sqlite.hpp"
@@ -27,8 +27,8 @@ namespace graftd::store::state {
 
 // Thrown when a running store finds damage, which the replica must be informed of.
 struct DamageError : std::runtime_error {
-  DamageError(integrity::Fault fault, const std::string& description, bool is_repaired = false)
-      : std::runtime_error(description), damage{fault, description, is_repaired} {}
+  DamageError(integrity::Fault fault, const std::string& description)
+      : std::runtime_error(description), damage{fault, description} {}
 
   replica::DamageFound damage;
 };

@@ -3,7 +3,7 @@
 #include "cmd/cli/logging/log.hpp"
 #include "cmd/node/cluster/open_store.hpp"
 #include "store/etcd/snapshot_writer.hpp"
-#include "store/private_file.hpp"
+#include "store/files/private_file.hpp"
 #include "store/values/file_cell.hpp"
 
 #include <filesystem>
@@ -69,7 +69,7 @@ void write_backup(const kv::StateMachine& data,
     }
     flush();
     for (Revision next = writer.first_revision(); next <= data.revisions().current;) {
-      const kv::WatchBatch batch = data.watch_events(kv::prefix_range(""), next, false);
+      const kv::WatchBatch batch = data.watch_events(kv::prefix_range(""), next, /*prev_kv=*/false);
       add(batch.events);
       next = batch.next_revision;
     }

@@ -100,7 +100,7 @@ void LogWriterThread::record_synced() {
 
 void LogWriterThread::run() {
   pthread_setname_np(pthread_self(), "graftd-log");
-  check_space(false);
+  check_space(/*out_of_space=*/false);
   while (std::optional<Job> job = next_job()) {
     const auto start = std::chrono::steady_clock::now();
     try {
@@ -111,7 +111,7 @@ void LogWriterThread::run() {
       callbacks_.on_damage(error.what());
       continue;
     }
-    check_space(false);
+    check_space(/*out_of_space=*/false);
     job->done(std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now() - start));
     record_synced();
     if (callbacks_.run_maintenance) {
@@ -124,7 +124,7 @@ void LogWriterThread::run() {
 // Retries while the disk is full. Returns false if the thread is stopped before the write succeeds.
 bool LogWriterThread::write_with_retry(const raft::LogWrite& write) {
   while (!callbacks_.try_write(write)) {
-    check_space(true);
+    check_space(/*out_of_space=*/true);
     std::unique_lock lock(mutex_);
     if (changed_.wait_for(lock, log_retry_interval, [this] { return stopping_; })) {
       return false;
@@ -141,7 +141,7 @@ std::optional<LogWriterThread::Job> LogWriterThread::next_job() {
   while (!changed_.wait_for(lock, idle_check_interval, has_work) || task_) {
     const std::function<void()> task = std::exchange(task_, nullptr);
     lock.unlock();
-    check_space(false);
+    check_space(/*out_of_space=*/false);
     record_synced();
     if (task) {
       task();
@@ -230,7 +230,13 @@ void SnapshotWriterThread::scrub(std::uint64_t bytes, const std::function<void(b
   const auto step = [this, bytes, done] {
     check_files();
     try {
-      done(store_.scrub(bytes));
+      const store::state::StateStore::ScrubResult result = store_.scrub(bytes);
+      if (result.repaired_damage) {
+        on_damage_({.fault = integrity::Fault::state_file,
+                    .description = *result.repaired_damage,
+                    .is_repaired = true});
+      }
+      done(result.is_complete);
     } catch (const store::state::DamageError& error) {
       on_damage_(error.damage);
       done(false);

@@ -40,7 +40,9 @@ struct StoppedMember {
     try {
       open();
     } catch (const store::DamagedFileError&) {
-      store::log::repair(directory, store::log::read_remains(directory).value(), {100}, {{9}, {}});
+      const Incarnation lost{100};
+      const raft::HardState hard_state{.term = {9}, .vote = std::nullopt};
+      store::log::repair(directory, store::log::read_remains(directory).value(), lost, hard_state);
     }
   }
 

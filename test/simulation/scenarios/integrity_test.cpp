@@ -1,3 +1,4 @@
+#include "core/integrity/comparison.hpp"
 #include "viz/raft/scenarios/commands.hpp"
 
 #include <doctest/doctest.h>

@@ -1,5 +1,6 @@
 #include "test/simulation/simulator/search/saboteur.hpp"
 
+#include "core/raft/progress.hpp"
 #include "viz/raft/sim/violation.hpp"
 
 #include <fmt/format.h>

@@ -110,6 +110,7 @@ class RealStorage final : public CorruptibleStorage {
 
  private:
   void note_damage(const std::function<void()>& action);
+  void scrub_state(std::uint64_t bytes);
   std::uint64_t random_call(std::uint64_t calls);
   replica::RecoveredState open_or_create_stores(const ClusterId& cluster);
   template <class Action>
@@ -254,18 +255,28 @@ void RealStorage::note_damage(const std::function<void()>& action) {
   try {
     action();
   } catch (const store::state::DamageError& error) {
-    const replica::DamageFound& found = error.damage;
-    if (!is_sabotaged_ || (found.fault != integrity::Fault::values && !found.is_repaired)) {
+    if (!is_sabotaged_ || error.damage.fault != integrity::Fault::values) {
       throw;
     }
-    found_damage_.push_back({found.fault, "simulated", found.is_repaired});
+    found_damage_.push_back({error.damage.fault, "simulated"});
+  }
+}
+
+void RealStorage::scrub_state(std::uint64_t bytes) {
+  const std::optional<std::string> repaired = stores_->state.scrub(bytes).repaired_damage;
+  if (repaired && !is_sabotaged_) {
+    throw store::CorruptionError(*repaired);
+  }
+  if (repaired) {
+    found_damage_.push_back(
+        {.fault = integrity::Fault::state_file, .description = "simulated", .is_repaired = true});
   }
 }
 
 WriteResult RealStorage::scrub() {
   const std::uint64_t errors_before = disk_.read_errors()->count;
   const WriteResult result = attempt([&] {
-    note_damage([&] { stores_->state.scrub(rng_.skewed(1000, 100'000)); });
+    note_damage([&] { scrub_state(rng_.skewed(1000, 100'000)); });
     return true;
   });
   if (result != WriteResult::failed && disk_.read_errors()->count > errors_before) {
@@ -282,7 +293,7 @@ bool RealStorage::write_snapshot(const kv::SnapshotWrite& write) {
     while (stores_->state.run_maintenance(full_ ? 0 : sim_garbage_bytes_min)) {
     }
     if (rng_.chance(200'000)) {
-      stores_->state.scrub(rng_.skewed(100, 100'000));
+      scrub_state(rng_.skewed(100, 100'000));
     }
   });
   return is_written;

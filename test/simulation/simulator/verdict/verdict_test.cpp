@@ -1,3 +1,4 @@
+#include "core/raft/raft.hpp"
 #include "test/simulation/simulator/search/nemesis.hpp"
 #include "test/simulation/simulator/timeline/links.hpp"
 #include "test/simulation/simulator/timeline/reporters.hpp"

@@ -1,4 +1,6 @@
-#include "store/private_file.hpp"
+#include "store/files/private_file.hpp"
+
+#include "store/file_descriptor.hpp"
 
 #include <fmt/format.h>
 
@@ -7,6 +9,7 @@
 #include <fcntl.h>
 #include <filesystem>
 #include <stdexcept>
+#include <sys/stat.h>
 #include <system_error>
 #include <unistd.h>
 #include <utility>
@@ -26,9 +29,10 @@ PrivateFileWriter::PrivateFileWriter(std::string path) : path_(std::move(path)) 
   check(fd >= 0);
   file_ = ::fdopen(fd, "w");
   if (file_ == nullptr) {
+    const int error = errno;
     ::close(fd);
     ::unlink(temp_path_.c_str());
-    check(false);
+    throw std::system_error(error, std::generic_category(), "cannot write " + path_);
   }
 }
 
@@ -38,6 +42,12 @@ PrivateFileWriter::~PrivateFileWriter() {
     ::unlink(temp_path_.c_str());
   }
 }
+
+void PrivateFileWriter::set_owner(uid_t user, gid_t group) {
+  check(::fchown(::fileno(file_), user, group) == 0);
+}
+
+void PrivateFileWriter::set_mode(mode_t mode) { check(::fchmod(::fileno(file_), mode) == 0); }
 
 void PrivateFileWriter::write(std::string_view bytes) {
   constexpr std::size_t sync_interval_bytes = std::size_t{1} << 20;
@@ -53,14 +63,25 @@ const std::string& PrivateFileWriter::flush() {
   return temp_path_;
 }
 
+// The file is complete even if the directory cannot be fsynced, because it is write-only or its
+// file system does not support that.
 void PrivateFileWriter::commit(const std::string& path) {
   if (!path.empty()) {
     path_ = path;
   }
+  rename();
+  sync_directory();
+}
+
+void PrivateFileWriter::commit_durably() {
+  rename();
+  check(sync_directory());
+}
+
+void PrivateFileWriter::rename() {
   sync();
   check(std::rename(temp_path_.c_str(), path_.c_str()) == 0);
   is_committed_ = true;
-  sync_directory();
 }
 
 void PrivateFileWriter::sync() {
@@ -68,21 +89,15 @@ void PrivateFileWriter::sync() {
   unsynced_bytes_ = 0;
 }
 
-// Makes the rename durable. Errors are ignored, because the file is complete, and a directory may
-// be write-only or on a file system that cannot fsync directories.
-void PrivateFileWriter::sync_directory() const {
-  const std::filesystem::path directory = std::filesystem::absolute(path_).parent_path();
-  const int fd = ::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (fd >= 0) {
-    ::fsync(fd);
-    ::close(fd);
-  }
+bool PrivateFileWriter::sync_directory() const {
+  const std::filesystem::path path = std::filesystem::absolute(path_).parent_path();
+  const FileDescriptor directory(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  return directory && ::fsync(directory.get()) == 0;
 }
 
 void PrivateFileWriter::check(bool ok) const {
   if (!ok) {
-    throw std::runtime_error(
-        fmt::format("cannot write {}: {}", path_, std::generic_category().message(errno)));
+    throw std::system_error(errno, std::generic_category(), "cannot write " + path_);
   }
 }
 
