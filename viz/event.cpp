@@ -398,8 +398,10 @@ struct EventParser {
 };
 
 constexpr std::array event_parsers = {
-    EventParser{"msg.send", [](const Details& details) { return parse_message(details, false); }},
-    EventParser{"msg.recv", [](const Details& details) { return parse_message(details, true); }},
+    EventParser{"msg.send",
+                [](const Details& details) { return parse_message(details, /*received=*/false); }},
+    EventParser{"msg.recv",
+                [](const Details& details) { return parse_message(details, /*received=*/true); }},
     EventParser{"log.append", parse_append},
     EventParser{"log.persist", parse_persist},
     EventParser{"log.truncate", parse_truncate},
@@ -419,13 +421,17 @@ constexpr std::array event_parsers = {
     EventParser{"hs.persist", parse_hard_state},
     EventParser{"config.change", parse_config_change},
     EventParser{"peer.conn", parse_connection},
-    EventParser{"snap.end", [](const Details& details) { return parse_snapshot(details, false); }},
+    EventParser{
+        "snap.end",
+        [](const Details& details) { return parse_snapshot(details, /*installed=*/false); }},
     EventParser{"snap.install",
-                [](const Details& details) { return parse_snapshot(details, true); }},
+                [](const Details& details) { return parse_snapshot(details, /*installed=*/true); }},
     EventParser{"op.invoke", parse_invoke},
     EventParser{"op.return", parse_return},
-    EventParser{"fault.begin", [](const Details& details) { return parse_fault(details, true); }},
-    EventParser{"fault.end", [](const Details& details) { return parse_fault(details, false); }},
+    EventParser{"fault.begin",
+                [](const Details& details) { return parse_fault(details, /*begins=*/true); }},
+    EventParser{"fault.end",
+                [](const Details& details) { return parse_fault(details, /*begins=*/false); }},
     EventParser{"check.violation", parse_violation},
 };
 

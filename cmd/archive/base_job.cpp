@@ -135,7 +135,7 @@ void BaseJob::compare() {
                   base_.to.value,
                   span.bases.back()->to.value,
                   span.back().generation),
-      true);
+      /*refutes=*/true);
 }
 
 bool BaseJob::advance(Revision published) {

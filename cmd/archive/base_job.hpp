@@ -11,8 +11,9 @@
 
 namespace graftd::archive {
 
-// Saves one base, so that segments continue meanwhile. It downloads the source's snapshot on a
-// connection of its own, waits for the segments to reach its revision, and compares it with the
+// Adds a base, a full snapshot of the source, to the archive. The work runs on a thread and a
+// connection of its own, so that the archiver can go on saving changes in segments. The job
+// downloads the snapshot, waits for the segments to reach its revision, and compares it with the
 // previous base plus those segments.
 //
 // The job must not outlive the watch that was open when it began, because only that watch shows
@@ -26,8 +27,13 @@ class BaseJob {
           const HostPort& endpoint,
           Revision revision);
 
-  // Waits for the thread, which stops within a few seconds.
-  ~BaseJob() { is_canceled_ = true; }
+  // Cancels the job and waits for its thread, which stops within a few seconds.
+  ~BaseJob() {
+    is_canceled_ = true;
+    if (step_.valid()) {
+      step_.wait();
+    }
+  }
 
   BaseJob(const BaseJob&) = delete;
   BaseJob& operator=(const BaseJob&) = delete;

@@ -1,6 +1,7 @@
 #include "cmd/cert/cert_directory.hpp"
 
 #include "net/tls/certificates.hpp"
+#include "store/files/private_file.hpp"
 
 #include <fmt/format.h>
 
@@ -37,27 +38,18 @@ std::string read_file(const fs::path& file) {
 void replace_file(const fs::path& file, const std::string& text) {
   std::error_code error;
   fs::create_directories(file.parent_path(), error);
-  std::string temp_path = fmt::format("{}.{}", file.string(), std::string(6, 'X'));
-  const int descriptor = error ? -1 : mkstemp(temp_path.data());
-
-  struct stat old_info{};
-
-  const bool succeeded = descriptor >= 0 &&
-                         fchmod(descriptor, file.extension() == ".key" ? 0600 : 0644) == 0 &&
-                         (geteuid() != 0 || lstat(file.c_str(), &old_info) != 0 ||
-                          fchown(descriptor, old_info.st_uid, old_info.st_gid) == 0) &&
-                         write(descriptor, text.data(), text.size()) == std::ssize(text) &&
-                         fsync(descriptor) == 0 && rename(temp_path.c_str(), file.c_str()) == 0;
-  if (!succeeded && !error) {
-    error.assign(errno, std::generic_category());
-  }
-  if (descriptor >= 0) {
-    close(descriptor);
-    unlink(temp_path.c_str());
-  }
-  if (!succeeded) {
+  if (error) {
     throw std::system_error(error, "cannot write " + file.string());
   }
+  store::PrivateFileWriter writer(file);
+  writer.set_mode(file.extension() == ".key" ? 0600 : 0644);
+  struct stat old{};
+
+  if (::geteuid() == 0 && ::lstat(file.c_str(), &old) == 0) {
+    writer.set_owner(old.st_uid, old.st_gid);
+  }
+  writer.write(text);
+  writer.commit();
 }
 
 }  // namespace

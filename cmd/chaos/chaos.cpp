@@ -226,7 +226,7 @@ int run_chaos(std::vector<std::string> arguments,
 
 void add_chaos_command(cli::Command& graftd) {
   declare_chaos(graftd, [](const Options& options, const cli::Invocation& invocation) {
-    SystemHost host(call_http, true);
+    SystemHost host(call_http, /*show_countdown=*/true);
     return run_with_host(options, invocation, host);
   });
 }

@@ -68,7 +68,7 @@ void Injector::prune_records() {
 }
 
 std::vector<FaultRecord> Injector::select_records(const ClearRequest& request) const {
-  std::vector<FaultRecord> records = local_records(false);
+  std::vector<FaultRecord> records = local_records(StaleRecords::include);
   std::erase_if(records, [&](const FaultRecord& record) {
     const auto* shaping = std::get_if<Shaping>(&record.fault.mechanism);
     const bool id_matches =
@@ -85,7 +85,9 @@ ClearResult Injector::dry_run_clear(const std::vector<FaultRecord>& records) {
   for (const FaultRecord& record : records) {
     result.found.insert(record.fault.id);
     output_.out << join_lines(
-        format_steps(plan_undo(record.fault, observe_state(record.fault, false), {})), "");
+        format_steps(
+            plan_undo(record.fault, observe_state(record.fault, StaleRecords::include), {})),
+        "");
   }
   return result;
 }

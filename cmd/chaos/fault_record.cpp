@@ -1,6 +1,8 @@
 #include "cmd/chaos/fault_record.hpp"
 
 #include "cmd/chaos/host.hpp"
+#include "store/files/file_lock.hpp"
+#include "store/files/private_file.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/format.h>
@@ -10,7 +12,6 @@
 #include <fcntl.h>
 #include <fstream>
 #include <sstream>
-#include <sys/file.h>
 #include <sys/stat.h>
 #include <system_error>
 #include <unistd.h>
@@ -21,55 +22,21 @@ namespace graftd::chaos {
 
 namespace {
 
-[[noreturn]] void throw_io_error(const std::string& operation, const std::filesystem::path& path) {
-  const int error = errno;
-  const ExitCode exit_code =
-      error == EACCES || error == EPERM ? ExitCode::no_privilege : ExitCode::unsupported;
+[[noreturn]] void throw_with_advice(const std::system_error& error) {
+  const bool is_denied = error.code() == std::errc::permission_denied ||
+                         error.code() == std::errc::operation_not_permitted;
   throw Error(
-      exit_code,
-      fmt::format("cannot {} {}: {}; faults are recorded there before injection so that they can "
-                  "be undone; run as root, or choose another directory with -records",
-                  operation,
-                  path.string(),
-                  std::generic_category().message(error)));
+      is_denied ? ExitCode::no_privilege : ExitCode::unsupported,
+      fmt::format("{}; faults are recorded there before injection so that they can be undone; run "
+                  "as root, or choose another directory with -records",
+                  error.what()));
 }
 
-// An open file that is closed on destruction. Every failure throws Error.
-class File {
- public:
-  File(const std::filesystem::path& path, int flags) : path_(path) {
-    fd_ = ::open(path.c_str(), flags | O_CLOEXEC, 0600);
-    if (fd_ < 0) {
-      throw_io_error("open", path);
-    }
-  }
-
-  ~File() { ::close(fd_); }
-
-  File(const File&) = delete;
-  File& operator=(const File&) = delete;
-
-  void write(const std::string& text) const {
-    std::size_t written = 0;
-    while (written < text.size()) {
-      const ssize_t n = ::write(fd_, text.data() + written, text.size() - written);
-      if (n < 0) {
-        throw_io_error("write", path_);
-      }
-      written += static_cast<std::size_t>(n);
-    }
-  }
-
-  void sync() const {
-    if (::fsync(fd_) != 0) {
-      throw_io_error("sync", path_);
-    }
-  }
-
- private:
-  std::filesystem::path path_;
-  int fd_ = -1;
-};
+[[noreturn]] void throw_io_error(const std::string& operation, const std::filesystem::path& path) {
+  const int error = errno;
+  throw_with_advice(
+      {error, std::generic_category(), fmt::format("cannot {} {}", operation, path.string())});
+}
 
 std::string read_whole_file(const std::filesystem::path& path) {
   std::ifstream file(path);
@@ -87,24 +54,6 @@ bool is_valid_id(const std::string& id) {
   });
 }
 
-RecordLock::RecordLock(const std::filesystem::path& directory) {
-  const std::filesystem::path path = directory / "lock";
-  fd_ = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-  if (fd_ < 0) {
-    throw_io_error("open", path);
-  }
-  int result = 0;
-  do {
-    result = ::flock(fd_, LOCK_EX);
-  } while (result != 0 && errno == EINTR);
-  if (result != 0) {
-    ::close(fd_);
-    throw_io_error("lock", path);
-  }
-}
-
-RecordLock::~RecordLock() { ::close(fd_); }
-
 void RecordStore::ensure_directory() const {
   std::error_code error;
   std::filesystem::create_directories(directory_.parent_path(), error);
@@ -115,7 +64,11 @@ void RecordStore::ensure_directory() const {
 
 RecordLock RecordStore::lock() const {
   ensure_directory();
-  return RecordLock(directory_);
+  try {
+    return store::lock_file(directory_ / "lock", O_RDWR | O_CREAT);
+  } catch (const std::system_error& error) {
+    throw_with_advice(error);
+  }
 }
 
 bool RecordStore::is_forbidden() const {
@@ -145,17 +98,13 @@ RecordStore::Contents RecordStore::load() const {
 
 void RecordStore::write(const FaultRecord& record) const {
   ensure_directory();
-  const std::filesystem::path path = path_of(record.fault.id);
-  const std::filesystem::path temp_path = directory_ / (record.fault.id + ".new");
-  {
-    const File file(temp_path, O_WRONLY | O_CREAT | O_TRUNC);
+  try {
+    store::PrivateFileWriter file(path_of(record.fault.id));
     file.write(to_json(record));
-    file.sync();
+    file.commit_durably();
+  } catch (const std::system_error& error) {
+    throw_with_advice(error);
   }
-  if (::rename(temp_path.c_str(), path.c_str()) != 0) {
-    throw_io_error("write", path);
-  }
-  File(directory_, O_RDONLY | O_DIRECTORY).sync();
 }
 
 void RecordStore::remove(const std::string& id) const {

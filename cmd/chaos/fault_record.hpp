@@ -2,6 +2,7 @@
 
 #include "cmd/chaos/fault.hpp"
 #include "cmd/chaos/host.hpp"
+#include "store/file_descriptor.hpp"
 
 #include <cstdint>
 #include <filesystem>
@@ -44,18 +45,7 @@ bool is_valid_id(const std::string& id);
 
 // An exclusive lock (flock) on the fault record directory, released on destruction. It is held
 // while faults are injected or undone, so that concurrent `graftd chaos` processes take turns.
-class RecordLock {
- public:
-  // Blocks until the lock is acquired. `directory` must exist. Throws Error on an I/O error.
-  explicit RecordLock(const std::filesystem::path& directory);
-  // Releases the lock on the fault record directory.
-  ~RecordLock();
-  RecordLock(const RecordLock&) = delete;
-  RecordLock& operator=(const RecordLock&) = delete;
-
- private:
-  int fd_ = -1;
-};
+using RecordLock = store::FileDescriptor;
 
 // A directory with one JSON file per recorded fault. Hold lock() while changing it. lock(), write()
 // and remove() throw Error on an I/O error.

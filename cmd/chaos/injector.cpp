@@ -32,8 +32,9 @@ void Injector::print_line(const std::string& line) {
   }
 }
 
-void Injector::emit_event(const FaultRecord& record, bool is_begin) {
+void Injector::emit_event(const FaultRecord& record, FaultPhase phase) {
   const Fault& fault = record.fault;
+  const bool is_begin = phase == FaultPhase::begin;
   FaultEvent event{.is_begin = is_begin,
                    .id = fault.id,
                    .kind = fault.kind,
@@ -108,29 +109,29 @@ bool Injector::is_stale(const FaultRecord& record) const {
   return record.expires_ms && *record.expires_ms <= host_.now_ms();
 }
 
-std::vector<FaultRecord> Injector::local_records(bool skip_stale) const {
+std::vector<FaultRecord> Injector::local_records(StaleRecords stale) const {
   std::vector<FaultRecord> records = store_.load().records;
   std::erase_if(records, [&](const FaultRecord& record) {
     return record.network_namespace != host_.network_namespace() ||
-           (skip_stale && is_stale(record));
+           (stale == StaleRecords::skip && is_stale(record));
   });
   return records;
 }
 
-std::vector<Fault> Injector::local_faults(bool skip_stale) const {
+std::vector<Fault> Injector::local_faults(StaleRecords stale) const {
   std::vector<Fault> faults;
-  for (const FaultRecord& record : local_records(skip_stale)) {
+  for (const FaultRecord& record : local_records(stale)) {
     faults.push_back(record.fault);
   }
   return faults;
 }
 
-ObservedState Injector::observe_state(const Fault& fault, bool skip_stale) {
+ObservedState Injector::observe_state(const Fault& fault, StaleRecords stale) {
   const auto* shaping = std::get_if<Shaping>(&fault.mechanism);
   if (shaping == nullptr) {
-    return {.root = {}, .ifb_root = {}, .active = local_faults(skip_stale)};
+    return {.root = {}, .ifb_root = {}, .active = local_faults(stale)};
   }
-  return observe_device(host_, shaping->device, local_faults(skip_stale));
+  return observe_device(host_, shaping->device, local_faults(stale));
 }
 
 void Injector::undo_replaced(const Fault& fault) {
@@ -173,12 +174,13 @@ void Injector::inject(const ApplyRequest& request) {
   PlanPolicy policy{.force = request.force};
   // Retry with another tc classifier each time the kernel turns out to lack the chosen one.
   for (;;) {
-    const auto planned = plan_apply(request.fault, observe_state(request.fault, false), policy);
+    const auto planned =
+        plan_apply(request.fault, observe_state(request.fault, StaleRecords::include), policy);
     if (const auto* error = std::get_if<PlanError>(&planned)) {
       throw Error(error->exit_code, error->message);
     }
     const Plan& plan = std::get<Plan>(planned);
-    const std::vector<FaultRecord> previous_records = local_records(false);
+    const std::vector<FaultRecord> previous_records = local_records(StaleRecords::include);
     const FaultRecord record = make_record(request, plan);
     store_.write(record);
     const StepsResult result = run_steps(host_, plan.steps);
@@ -235,9 +237,9 @@ ExitCode Injector::dry_run_apply(const ApplyRequest& request) {
   } catch (const Error& error) {
     warn(error);
   }
-  ObservedState observed{.root = {}, .ifb_root = {}, .active = local_faults(true)};
+  ObservedState observed{.root = {}, .ifb_root = {}, .active = local_faults(StaleRecords::skip)};
   try {
-    observed = observe_state(request.fault, true);
+    observed = observe_state(request.fault, StaleRecords::skip);
   } catch (const Error& error) {
     warn(error);
   }
@@ -266,7 +268,7 @@ ExitCode Injector::apply(const ApplyRequest& request) {
     inject(request);
   }
   if (host_.interrupted()) {
-    for (const FaultRecord& record : local_records(false)) {
+    for (const FaultRecord& record : local_records(StaleRecords::include)) {
       if (record.fault.id == request.fault.id) {
         const ExitCode exit_code = undo_if_unchanged(record);
         return exit_code == ExitCode::ok ? ExitCode::interrupted : exit_code;
@@ -283,11 +285,11 @@ ExitCode Injector::apply(const ApplyRequest& request) {
 
 ExitCode Injector::leave_active(const ApplyRequest& request) {
   const RecordLock lock = store_.lock();
-  for (FaultRecord record : local_records(false)) {
+  for (FaultRecord record : local_records(StaleRecords::include)) {
     if (record.fault.id == request.fault.id) {
       record.owner.reset();
       store_.write(record);
-      emit_event(record, true);
+      emit_event(record, FaultPhase::begin);
       print_line(fmt::format("kernel fault {}: {}", record.fault.id, describe(record.fault)));
       print_line("undo:  graftd chaos clear " + record.fault.id);
       for (const std::string& line : record.undo_commands) {
@@ -299,11 +301,11 @@ ExitCode Injector::leave_active(const ApplyRequest& request) {
 }
 
 ExitCode Injector::detach_to_watcher(const ApplyRequest& request) {
-  for (const FaultRecord& record : local_records(false)) {
+  for (const FaultRecord& record : local_records(StaleRecords::include)) {
     if (record.fault.id != request.fault.id) {
       continue;
     }
-    emit_event(record, true);
+    emit_event(record, FaultPhase::begin);
     const Process watcher = host_.start_watcher([this, record] {
       host_.wait_until(*record.expires_ms);
       undo_if_unchanged(record);
@@ -325,11 +327,11 @@ ExitCode Injector::detach_to_watcher(const ApplyRequest& request) {
 }
 
 ExitCode Injector::wait_and_undo(const ApplyRequest& request) {
-  for (const FaultRecord& record : local_records(false)) {
+  for (const FaultRecord& record : local_records(StaleRecords::include)) {
     if (record.fault.id != request.fault.id) {
       continue;
     }
-    emit_event(record, true);
+    emit_event(record, FaultPhase::begin);
     print_line(fmt::format("kernel fault {}: {}, for {}; press Ctrl-C to end it early",
                            record.fault.id,
                            describe(record.fault),
@@ -346,7 +348,7 @@ ExitCode Injector::wait_and_undo(const ApplyRequest& request) {
 // ---- Undo ----
 
 std::optional<FaultRecord> Injector::find_unchanged(const FaultRecord& original) const {
-  for (FaultRecord& record : local_records(false)) {
+  for (FaultRecord& record : local_records(StaleRecords::include)) {
     if (record.fault == original.fault && record.started_ms == original.started_ms) {
       return std::move(record);
     }
@@ -369,7 +371,7 @@ bool Injector::undo(const FaultRecord& record) {
   std::vector<Step> steps;
   StepsResult result;
   try {
-    steps = plan_undo(record.fault, observe_state(record.fault, false), {});
+    steps = plan_undo(record.fault, observe_state(record.fault, StaleRecords::include), {});
     result = run_all_steps(host_, steps);
   } catch (const Error& error) {
     // not_found is a success: the device is gone, and the fault was removed with it.
@@ -386,7 +388,7 @@ bool Injector::undo(const FaultRecord& record) {
     return false;
   }
   store_.remove(record.fault.id);
-  emit_event(record, false);
+  emit_event(record, FaultPhase::end);
   print_line(fmt::format("kernel fault {} ended: {}", record.fault.id, describe(record.fault)));
   return true;
 }

@@ -69,9 +69,13 @@ class Injector {
   ClearResult clear(const ClearRequest& request);
 
  private:
+  // What to do with the records for which is_stale() is true.
+  enum class StaleRecords : std::uint8_t { include, skip };
+  enum class FaultPhase : std::uint8_t { begin, end };
+
   // Returns the records of the current network namespace, oldest first.
-  std::vector<FaultRecord> local_records(bool skip_stale) const;
-  std::vector<Fault> local_faults(bool skip_stale) const;
+  std::vector<FaultRecord> local_records(StaleRecords stale) const;
+  std::vector<Fault> local_faults(StaleRecords stale) const;
   // Returns true if the record's owner has died, or if the record has no owner and has expired.
   bool is_stale(const FaultRecord& record) const;
   // Deletes the records of network namespaces that are gone, and warns about unreadable records.
@@ -83,7 +87,7 @@ class Injector {
   void check_preconditions(const Fault& fault, bool force) const;
   // Undoes the recorded fault with the same ID, unless it can be changed into `fault` in place.
   void undo_replaced(const Fault& fault);
-  ObservedState observe_state(const Fault& fault, bool skip_stale);
+  ObservedState observe_state(const Fault& fault, StaleRecords stale);
   FaultRecord make_record(const ApplyRequest& request, const Plan& plan) const;
   // Plans the fault, writes its record and runs the plan. Requires: the record lock is held.
   void inject(const ApplyRequest& request);
@@ -109,7 +113,7 @@ class Injector {
   bool sweep_unrecorded();
 
   // Reports the beginning or end of a fault to vizor and, in JSON mode, prints the event.
-  void emit_event(const FaultRecord& record, bool is_begin);
+  void emit_event(const FaultRecord& record, FaultPhase phase);
   // Prints `line` unless the output is JSON.
   void print_line(const std::string& line);
 

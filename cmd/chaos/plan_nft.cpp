@@ -52,7 +52,7 @@ struct NftBlock {
     std::string text;
     for (const bool is_ipv6 : {false, true}) {
       if (uses_family(is_ipv6)) {
-        text += format_set(true, is_ipv6) + format_set(false, is_ipv6);
+        text += format_set(/*ingress=*/true, is_ipv6) + format_set(/*ingress=*/false, is_ipv6);
       }
     }
     return text;
@@ -124,8 +124,8 @@ std::string nft_script(const std::vector<Fault>& blocks) {
   for (std::size_t i = 0; i < blocks.size(); ++i) {
     const NftBlock block{blocks[i], i == 0 ? "" : fmt::format("_{}", i + 1)};
     sets += block.format_sets();
-    input += block.format_rules(true);
-    output += block.format_rules(false);
+    input += block.format_rules(/*ingress=*/true);
+    output += block.format_rules(/*ingress=*/false);
   }
   const std::string name = "table inet " + std::string(nft_table);
   return "add " + name + "\ndelete " + name + "\n" + name + " {\n" + sets +

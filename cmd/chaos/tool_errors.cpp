@@ -41,11 +41,11 @@ StepsResult execute_steps(Host& host, const std::vector<Step>& steps, bool stop_
 }  // namespace
 
 StepsResult run_steps(Host& host, const std::vector<Step>& steps) {
-  return execute_steps(host, steps, true);
+  return execute_steps(host, steps, /*stop_at_failure=*/true);
 }
 
 StepsResult run_all_steps(Host& host, const std::vector<Step>& steps) {
-  return execute_steps(host, steps, false);
+  return execute_steps(host, steps, /*stop_at_failure=*/false);
 }
 
 std::vector<std::string> format_steps(const std::vector<Step>& steps) {

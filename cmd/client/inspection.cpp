@@ -154,9 +154,9 @@ void print_top(Context& context,
                                             {"slow_requests", json::value_from(slow_requests)}})
                         << "\n";
   } else {
-    context.streams.out << format_loads(clients, true) << "\n"
-                        << format_loads(prefixes, false) << format_client_errors(errors)
-                        << format_slow_requests(slow_requests);
+    context.streams.out << format_loads(clients, /*of_clients=*/true) << "\n"
+                        << format_loads(prefixes, /*of_clients=*/false)
+                        << format_client_errors(errors) << format_slow_requests(slow_requests);
   }
 }
 

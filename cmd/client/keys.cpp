@@ -112,7 +112,7 @@ std::string_view operation_status(const http::Response& response) {
   if (response.status == status_not_found) {
     return "missing";
   }
-  return cli::is_definite_failure(response.status, true) ? "refused" : "unknown";
+  return cli::is_definite_failure(response.status, /*from_node=*/true) ? "refused" : "unknown";
 }
 
 // Returns the status that is reported to vizor for `result`; see OperationReporter::emit_return().

@@ -369,7 +369,7 @@ std::optional<int> run_with_lock(Context& context, bool retry_forever) {
 
 int run_lock(Context& context) {
   expect_name_and_program(context, "lock");
-  const std::optional<int> exit_code = run_with_lock(context, false);
+  const std::optional<int> exit_code = run_with_lock(context, /*retry_forever=*/false);
   if (!exit_code) {
     context.streams.err << "graftd client: lost " << context.operands.front()
                         << ": its lease could not be renewed, so the program was terminated before "
@@ -381,7 +381,7 @@ int run_lock(Context& context) {
 int run_elect(Context& context) {
   expect_name_and_program(context, "elect");
   for (;;) {
-    if (const std::optional<int> exit_code = run_with_lock(context, true)) {
+    if (const std::optional<int> exit_code = run_with_lock(context, /*retry_forever=*/true)) {
       return *exit_code;
     }
     context.streams.err << "graftd client: lost " << context.operands.front()

@@ -3,7 +3,7 @@
 #include "cmd/cli/parsing/usage_error.hpp"
 #include "cmd/cli/terminal/output.hpp"
 #include "net/auth/password_hash.hpp"
-#include "store/private_file.hpp"
+#include "store/files/private_file.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/format.h>

@@ -8,8 +8,8 @@
 #include "net/http/client.hpp"
 #include "net/http/served_by_header.hpp"
 #include "store/etcd/snapshot_file.hpp"
+#include "store/files/private_file.hpp"
 #include "store/input_file.hpp"
-#include "store/private_file.hpp"
 
 #include <fmt/format.h>
 

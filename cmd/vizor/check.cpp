@@ -61,7 +61,7 @@ int run_check(const std::vector<std::string>& files, bool json, std::ostream& ou
   }
   const std::string text = read_event_files(files);
   const auto begin = std::chrono::steady_clock::now();
-  viz::check::Checker checker(true);
+  viz::check::Checker checker(/*recorded=*/true);
   const viz::check::FileStats stats = viz::check::check_lines(text, checker);
   const std::chrono::duration<double> elapsed = std::chrono::steady_clock::now() - begin;
   if (stats.events == 0) {

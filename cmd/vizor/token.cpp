@@ -2,66 +2,37 @@
 
 #include "cmd/cli/parsing/command.hpp"
 #include "net/auth/password_hash.hpp"
+#include "store/files/file_lock.hpp"
+#include "store/files/private_file.hpp"
 #include "viz/server/tokens.hpp"
 
 #include <fmt/format.h>
 
-#include <cerrno>
-#include <cstdio>
 #include <fcntl.h>
 #include <filesystem>
 #include <sstream>
-#include <sys/file.h>
 #include <sys/stat.h>
-#include <system_error>
-#include <unistd.h>
 
 namespace graftd::vizor {
 namespace {
 
-// An open file that is closed on destruction. Every failure throws a std::system_error that names
-// the file.
-class OpenFile {
- public:
-  OpenFile(std::string path, int flags)
-      : path_(std::move(path)), fd_(::open(path_.c_str(), flags | O_CLOEXEC, 0644)) {
-    require(fd_ >= 0);
+// Keeps the owner and the mode of an existing file, so that a vizor that could read the old file
+// can read the new one.
+void replace_token_file(const std::string& path, const std::string& text) {
+  store::PrivateFileWriter file(path);
+  struct stat old{};
+
+  if (::stat(path.c_str(), &old) == 0) {
+    file.set_owner(old.st_uid, old.st_gid);
+    file.set_mode(old.st_mode & 0777);
+  } else {
+    const mode_t mask = ::umask(0);  // There is no other way to read it.
+    ::umask(mask);
+    file.set_mode(0644 & ~mask);
   }
-
-  ~OpenFile() { ::close(fd_); }
-
-  OpenFile(const OpenFile&) = delete;
-  OpenFile& operator=(const OpenFile&) = delete;
-
-  void lock() const { require(::flock(fd_, LOCK_EX) == 0); }
-
-  void sync() const { require(::fsync(fd_) == 0); }
-
-  // Writes `text` to this file, fsyncs it and atomically renames it to `target`. Copies the owner
-  // and mode of an existing `target`, so that a vizor that could read the old file can read the new
-  // one.
-  void replace(const std::string& target, const std::string& text) const {
-    struct stat target_stat{};
-
-    if (::stat(target.c_str(), &target_stat) == 0) {
-      require(::fchown(fd_, target_stat.st_uid, target_stat.st_gid) == 0);
-      require(::fchmod(fd_, target_stat.st_mode & 0777) == 0);
-    }
-    require(::write(fd_, text.data(), text.size()) == std::ssize(text));
-    sync();
-    require(std::rename(path_.c_str(), target.c_str()) == 0);
-  }
-
- private:
-  void require(bool ok) const {
-    if (!ok) {
-      throw std::system_error(errno, std::generic_category(), "cannot write to " + path_);
-    }
-  }
-
-  std::string path_;
-  int fd_;
-};
+  file.write(text);
+  file.commit_durably();
+}
 
 // Returns the content of the token file without the token `name` and with `new_line` appended.
 // Other lines, including comments, are kept. An empty `new_line` revokes the token.
@@ -94,13 +65,8 @@ std::string replace_token_line(const std::string& path,
 // could otherwise restore a token that has just been revoked.
 void update_token_file(const std::string& file, const std::string& name, const std::string& line) {
   const auto path = std::filesystem::weakly_canonical(std::filesystem::absolute(file));
-  const OpenFile directory(path.parent_path(), O_RDONLY | O_DIRECTORY);
-  directory.lock();
-  const std::string text = replace_token_line(path, name, line);
-  const std::string temp_path = path.string() + ".new";
-  ::unlink(temp_path.c_str());
-  OpenFile(temp_path, O_WRONLY | O_CREAT | O_EXCL).replace(path, text);
-  directory.sync();
+  const store::FileDescriptor lock = store::lock_file(path.parent_path(), O_RDONLY | O_DIRECTORY);
+  replace_token_file(path, replace_token_line(path, name, line));
 }
 
 int run_token_command(const cli::Invocation& invocation) {

@@ -5,10 +5,11 @@
 namespace graftd {
 
 // Prints the violated invariant and its source location to stderr and aborts the process.
-// Continuing after a violation could lose data, so there is no exception to catch.
+// Continuing after a violation could lose data, so there is no exception to catch. Call it directly
+// in code that must never be reached.
 [[noreturn]] void abort_on_invariant_violation(std::string_view invariant,
-                                               const char* file,
-                                               int line);
+                                               const char* file = __builtin_FILE(),
+                                               int line = __builtin_LINE());
 
 // Aborts the process if `condition` is false. Unlike assert(), it is active in every build.
 // `invariant` states what must hold; check one condition per call. Use it only for graftd's own

@@ -66,8 +66,7 @@ RuleInfo info_of(Rule rule) {
     case Rule::foreign_endpoint: return {"foreign_endpoint", Action::wait};
   }
   // clang-format on
-  ensure(false, "the rule is valid");
-  return {};
+  abort_on_invariant_violation("the rule is valid");
 }
 
 }  // namespace graftd::formation

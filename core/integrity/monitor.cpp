@@ -255,7 +255,7 @@ void Monitor::report_to_leader(raft::StepContext& ctx) {
     send(ctx,
          *raft_.leader(),
          {.condition = reported_condition(),
-          .digests = comparison_.recent(true),
+          .digests = comparison_.recent(/*only_own=*/true),
           .lacks_state = has(Fault::unreadable) || has(Fault::outvoted),
           .decided_at = decided_at_});
   }
@@ -465,8 +465,10 @@ void Monitor::lead(raft::StepContext& ctx, bool has_alarm) {
             .index;
   }
   find_intact_voters(ctx.now.mono);
-  const Check check{
-      condition(), comparison_.recent(false), raft_.log().last_index(), intact_voters_};
+  const Check check{condition(),
+                    comparison_.recent(/*only_own=*/false),
+                    raft_.log().last_index(),
+                    intact_voters_};
   for (const auto& [member, details] : raft_.configuration().members) {
     if (member != self_) {
       send(ctx, member, check);

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/integrity/comparison.hpp"
+#include "core/integrity/fault.hpp"
 #include "core/integrity/record.hpp"
 #include "core/raft/raft.hpp"
 
@@ -37,16 +38,6 @@
 //   * After repairs_in_a_row_max repairs, a member stays out while the others have a quorum.
 
 namespace graftd::integrity {
-
-// In ascending order of severity.
-enum class Fault : std::uint8_t {
-  state_file,
-  log_file,
-  values,      // The disk has lost values, or their replacements are not saved yet.
-  unreadable,  // The state could not be loaded at the start.
-  memory,
-  outvoted,
-};
 
 // What asking the other members for the damaged values has left over.
 enum class MissingValues : std::uint8_t {

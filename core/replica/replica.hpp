@@ -163,7 +163,7 @@ class Replica {
   Index configuration_index() const;
   // Returns the latest recorded incarnation (process start) of `peer` with the data directory
   // `storage_id`, or nullopt. The handshake sends it to that peer, which can then detect that its
-  // directory is an older copy (core/raft/incarnations.cpp).
+  // directory is an older copy (core/raft/rollback_records.hpp).
   std::optional<Incarnation> last_incarnation_of(const NodeId& peer, StorageId storage_id) const;
 
  private:

@@ -176,8 +176,12 @@ void RequestRouter::execute_as_leader(StepContext& ctx, PendingId pending_id) {
           [&](const kv::TransferRequest& transfer) {
             handlers_.membership.start_transfer(ctx, pending_id, transfer);
           },
-          [](const kv::PagesRequest&) { ensure(false, "further pages are read locally"); },
-          [](const kv::ValuesRequest&) { ensure(false, "values are loaded immediately"); },
+          [](const kv::PagesRequest&) {
+            abort_on_invariant_violation("further pages are read locally");
+          },
+          [](const kv::ValuesRequest&) {
+            abort_on_invariant_violation("values are loaded immediately");
+          },
           [&](const kv::MembersRequest&) {
             responder_.respond(ctx, pending_id, handlers_.membership.member_list(ctx.now.mono));
           },

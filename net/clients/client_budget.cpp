@@ -337,7 +337,7 @@ bool ClientAccount::can_allocate(std::size_t bytes) {
 }
 
 Charge ClientAccount::try_reserve(MemoryUse use, std::size_t bytes, Turn& turn) {
-  ensure(use != MemoryUse::standing, "only memory that is released by itself is waited for");
+  ensure(use != MemoryUse::lasting, "only memory that is released by itself is waited for");
   // A short response passes the waiters, so it must not occupy their guaranteed share.
   if (use == MemoryUse::response && bytes <= short_response_memory_max && !is_evicted_ &&
       budget_->fits(bytes, large_percent)) {
@@ -351,12 +351,12 @@ Charge ClientAccount::try_reserve(MemoryUse use, std::size_t bytes, Turn& turn) 
 }
 
 bool ClientAccount::can_keep_stream() {
-  if (budget_->has_standing_room(watch_percent) ||
-      read(counter_of(MemoryUse::standing)) <= modest_amounts.memory) {
+  if (budget_->has_lasting_room(watch_percent) ||
+      read(counter_of(MemoryUse::lasting)) <= modest_amounts.memory) {
     return true;
   }
   const std::lock_guard lock(budget_->mutex_);
-  if (budget_->admit_standing(*this, watch_percent)) {
+  if (budget_->admit_lasting(*this, watch_percent)) {
     return true;
   }
   budget_->record_refusal(*this, Resource::memory);
@@ -432,7 +432,7 @@ std::string ClientAccount::describe_refusal(Resource resource) const {
   const std::string& flag = budget_->options_.flag;
   const bool is_adjustable = !flag.empty() && grows_with_memory(resource);
   const std::string advice = is_adjustable ? ", or raise " + flag : "";
-  if (resource == Resource::watches && !budget_->has_standing_room(watch_percent)) {
+  if (resource == Resource::watches && !budget_->has_lasting_room(watch_percent)) {
     return "there is no memory for more watches; try again later" + advice;
   }
   return fmt::format("clients have reached the limit of {}; try again later{}", limit, advice);
@@ -598,8 +598,8 @@ std::size_t ClientBudget::overdraft() const {
   return bytes;
 }
 
-bool ClientBudget::has_standing_room(std::size_t percent) const {
-  return used(authenticated_sum, counter_of(MemoryUse::standing)) <= percent_of_memory(percent);
+bool ClientBudget::has_lasting_room(std::size_t percent) const {
+  return used(authenticated_sum, counter_of(MemoryUse::lasting)) <= percent_of_memory(percent);
 }
 
 bool ClientBudget::is_plentiful(MemoryUse use, std::size_t bytes) const {
@@ -640,7 +640,7 @@ bool ClientBudget::admit(ClientAccount& account, Resource resource, std::size_t 
       return sum == anonymous_sum ? amount <= limit(sum, resource) : fits(amount, waiting_percent);
     }
     return used(sum, resource) + amount <= limit(sum, resource) &&
-           (resource != Resource::watches || has_standing_room(watch_percent));
+           (resource != Resource::watches || has_lasting_room(watch_percent));
   };
   if (account.is_evicted_) {
     return false;
@@ -653,7 +653,7 @@ bool ClientBudget::admit(ClientAccount& account, Resource resource, std::size_t 
   }
   const std::lock_guard lock(mutex_);
   if ((resource == Resource::memory && !admit_to_memory(account, amount)) ||
-      (resource == Resource::watches && !admit_standing(account, watch_percent))) {
+      (resource == Resource::watches && !admit_lasting(account, watch_percent))) {
     record_refusal(account, Resource::memory);
     return false;
   }
@@ -671,12 +671,13 @@ bool ClientBudget::admit_to_memory(ClientAccount& account, std::size_t bytes) {
   if (fits(bytes, waiting_percent) || is_small_admin(account, Resource::memory, bytes)) {
     return true;
   }
-  const Rival rival = find_rival(account, memory_counter, std::max(bytes, guaranteed_bytes()));
-  if (rival == Rival::other_user) {
+  const Competitor competitor =
+      find_competitor(account, memory_counter, std::max(bytes, guaranteed_bytes()));
+  if (competitor == Competitor::other_user) {
     return fits_small_call(bytes) || make_room(account, bytes);
   }
   const bool is_modest = account.held(memory_counter) <= modest_amounts.memory;
-  return bytes <= small_request_bytes_max && (is_modest || rival == Rival::same_user) &&
+  return bytes <= small_request_bytes_max && (is_modest || competitor == Competitor::same_user) &&
          fits_small_call(bytes);
 }
 
@@ -686,15 +687,15 @@ bool ClientBudget::make_room(const ClientAccount& account, std::size_t bytes) {
   return evict_largest(authenticated_sum, &account, Resource::memory, excess + guaranteed_bytes());
 }
 
-bool ClientBudget::admit_standing(ClientAccount& account, std::size_t percent) {
-  if (account.trust_ == Trust::anonymous || has_standing_room(percent) ||
+bool ClientBudget::admit_lasting(ClientAccount& account, std::size_t percent) {
+  if (account.trust_ == Trust::anonymous || has_lasting_room(percent) ||
       is_small_admin(account, Resource::memory, 0)) {
     return true;
   }
-  if (find_rival(account, memory_counter, guaranteed_bytes()) != Rival::other_user) {
+  if (find_competitor(account, memory_counter, guaranteed_bytes()) != Competitor::other_user) {
     return false;
   }
-  return has_standing_room(large_percent) || make_room(account, 0);
+  return has_lasting_room(large_percent) || make_room(account, 0);
 }
 
 // The reserve has two halves, so that a user's new connections cannot use up that for other users.
@@ -708,11 +709,11 @@ bool ClientBudget::admit_to_count(ClientAccount& account, Resource resource, std
   const std::size_t measure = counter_of(resource);
   const bool is_modest_anonymous =
       sum == anonymous_sum && account.held(measure) + amount <= modest_amounts[resource];
-  const Rival rival =
-      is_modest_anonymous ? Rival::other_user : find_rival(account, measure, amount);
+  const Competitor competitor =
+      is_modest_anonymous ? Competitor::other_user : find_competitor(account, measure, amount);
   const std::size_t reserve = maximum / reserve_divisor;
-  if (rival != Rival::other_user) {
-    return rival == Rival::same_user && wanted <= maximum + reserve / 2;
+  if (competitor != Competitor::other_user) {
+    return competitor == Competitor::same_user && wanted <= maximum + reserve / 2;
   }
   if (wanted <= maximum + reserve) {
     return true;
@@ -736,8 +737,8 @@ std::optional<Resource> ClientBudget::admit_connection(ClientAccount& account) {
     return std::nullopt;
   }
   const bool has_memory =
-      admit_to_memory(account, 0) && (admit_standing(account, large_percent) ||
-                                      replace_idle_connection(account, Resource::memory));
+      admit_to_memory(account, 0) &&
+      (admit_lasting(account, large_percent) || replace_idle_connection(account, Resource::memory));
   return has_memory ? std::nullopt : std::optional(Resource::memory);
 }
 
@@ -751,7 +752,7 @@ bool ClientBudget::replace_connection(ClientAccount& account) {
     evict_largest(sum, &account, scarce, needed);
     return true;
   }
-  if (find_rival(account, counter_of(scarce), 0) == Rival::other_user) {
+  if (find_competitor(account, counter_of(scarce), 0) == Competitor::other_user) {
     return evict_largest(sum, &account, scarce, needed);
   }
   if (replace_idle_connection(account, scarce)) {
@@ -834,12 +835,12 @@ bool ClientBudget::may_overtake(ClientAccount& account,
     return true;
   }
   const std::size_t margin = std::max(bytes, guaranteed_bytes());
-  const Rival by_memory = find_rival(account, memory_counter, margin);
-  const Rival rival = std::max(by_memory, find_rival(account, work_measure, margin));
-  if (rival == Rival::none) {
+  const Competitor by_memory = find_competitor(account, memory_counter, margin);
+  const Competitor competitor = std::max(by_memory, find_competitor(account, work_measure, margin));
+  if (competitor == Competitor::none) {
     return false;
   }
-  if (rival == Rival::same_user) {
+  if (competitor == Competitor::same_user) {
     // More requests would take the room for the input of those that wait.
     const std::size_t requests_max = options_.limits.memory / request_divisor + guaranteed_bytes();
     return fits(bytes, waiting_percent) &&
@@ -849,7 +850,7 @@ bool ClientBudget::may_overtake(ClientAccount& account,
     return true;
   }
   const bool has_waited = turn.place_ && options_.now() - turn.place_->since >= eviction_delay;
-  return has_waited && by_memory == Rival::other_user && make_room(account, bytes);
+  return has_waited && by_memory == Competitor::other_user && make_room(account, bytes);
 }
 
 // ---- Comparing consumers ----
@@ -860,7 +861,7 @@ bool ClientBudget::is_small_admin(const ClientAccount& account,
   if (account.trust_ != Trust::admin) {
     return false;
   }
-  tally(authenticated_sum, false);
+  tally(authenticated_sum, /*force=*/false);
   const std::size_t measure = counter_of(resource);
   const std::size_t held = std::max(account.user_node_->held[measure], account.held(measure));
   return held + amount <=
@@ -868,23 +869,23 @@ bool ClientBudget::is_small_admin(const ClientAccount& account,
 }
 
 // The factor keeps two consumers of similar size from evicting each other in turns.
-ClientBudget::Rival ClientBudget::find_rival(const ClientAccount& account,
-                                             std::size_t measure,
-                                             std::size_t amount) {
+ClientBudget::Competitor ClientBudget::find_competitor(const ClientAccount& account,
+                                                       std::size_t measure,
+                                                       std::size_t amount) {
   const Sum sum = sum_of(account);
-  tally(sum, false);
+  tally(sum, /*force=*/false);
   const std::size_t own = account.held(measure);
   const auto has_larger_child = [&](const budget_tree::Tally& parent, std::size_t tallied) {
     return parent.largest_child[measure] > 2 * (std::max(tallied, own) + amount);
   };
   if (has_larger_child(pools_[sum], account.user_node_->held[measure])) {
-    return Rival::other_user;
+    return Competitor::other_user;
   }
   if (has_larger_child(*account.user_node_, account.address_node_->held[measure]) ||
       has_larger_child(*account.address_node_, own)) {
-    return Rival::same_user;
+    return Competitor::same_user;
   }
-  return Rival::none;
+  return Competitor::none;
 }
 
 // ---- Eviction ----
@@ -922,7 +923,7 @@ bool ClientBudget::evict_largest(Sum sum,
   if (pool.users.empty() || options_.now() < pool.next_eviction_at) {
     return false;
   }
-  tally(sum, true);
+  tally(sum, /*force=*/true);
   const std::size_t measure = counter_of(resource);
   if (spared != nullptr) {  // It cannot be evicted, so it must not attract the choice.
     const std::size_t own = std::min(spared->held(measure), spared->address_node_->held[measure]);

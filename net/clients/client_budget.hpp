@@ -29,13 +29,13 @@
 // What a client may add depends on how full the memory is:
 //
 //   what                          until                         and then
-//   a watch, or many streams      standing memory reaches 77%   it is refused
-//   a connection                  standing memory reaches 82%   it replaces an idle one, or fails
+//   a watch, or many streams      lasting memory reaches 77%   it is refused
+//   a connection                  lasting memory reaches 82%   it replaces an idle one, or fails
 //   a large message               all memory reaches 82%        it waits for its turn
 //   input that has to wait        all memory reaches 85%        the call is refused
 //   a small call                  all memory reaches 90%        the call is refused
 //
-// Standing memory is that of connections and watches, which waiting does not release.
+// Lasting memory is that of connections and watches, which waiting does not release.
 //
 // Waiting cannot deadlock. A large call reserves memory in three steps: for its upload, for the
 // copies of its request, and for its response. While it holds one kind, it waits only for a later
@@ -88,7 +88,7 @@ enum class MemoryUse : std::uint8_t {
   request,  // The copies of a large request that has started.
   // Responses that are being produced or sent. A request that holds some must not wait for more.
   response,
-  standing,  // Connections, long-lived streams and watches. It is the last, and is not waited for.
+  lasting,  // Connections, long-lived streams and watches. It is the last, and is not waited for.
 };
 inline constexpr std::size_t memory_use_count = 4;
 
@@ -309,12 +309,12 @@ class ClientAccount : public std::enable_shared_from_this<ClientAccount> {
   bool can_allocate(std::size_t bytes);
 
   // Returns true if the connection may add a long-lived stream. Like a watch, that is refused for
-  // lack of standing memory, but only on a connection that holds much of it.
+  // lack of lasting memory, but only on a connection that holds much of it.
   bool can_keep_stream();
 
   // Reserves `bytes` for a large upload, request or response. Returns an empty Charge if it has to
   // wait, and then records its place in `turn`. The caller tries again every retry_interval, and
-  // resets `turn` once it waits no longer. Requires: `use` is not `standing`, and the request holds
+  // resets `turn` once it waits no longer. Requires: `use` is not `lasting`, and the request holds
   // no memory of this kind or a later one. Thread-safe.
   Charge try_reserve(MemoryUse use, std::size_t bytes, Turn& turn);
 
@@ -443,7 +443,7 @@ class ClientBudget : public std::enable_shared_from_this<ClientBudget> {
 
   const ClientBudgetOptions& options() const { return options_; }
 
-  // Returns the standing memory in bytes from which new watches are refused.
+  // Returns the lasting memory in bytes from which new watches are refused.
   std::size_t watch_memory_max() const;
 
   // Returns the most that one response may hold at a time, in bytes.
@@ -475,7 +475,7 @@ class ClientBudget : public std::enable_shared_from_this<ClientBudget> {
   enum Sum : std::uint8_t { anonymous_sum, authenticated_sum, evicted_sum, sum_count };
 
   // Whether another consumer holds more than twice as much as a client, and whose it is.
-  enum class Rival : std::uint8_t { none, same_user, other_user };
+  enum class Competitor : std::uint8_t { none, same_user, other_user };
 
   // The requests that wait for one MemoryUse.
   struct Waiters {
@@ -496,7 +496,7 @@ class ClientBudget : public std::enable_shared_from_this<ClientBudget> {
   bool fits_small_call(std::size_t bytes) const;
   // Returns how much of the latest guaranteed reservations may still be in use.
   std::size_t overdraft() const;
-  bool has_standing_room(std::size_t percent) const;
+  bool has_lasting_room(std::size_t percent) const;
   // Returns true if any client may reserve `bytes`.
   bool is_plentiful(MemoryUse use, std::size_t bytes) const;
   std::size_t in_progress(MemoryUse use) const;
@@ -518,7 +518,7 @@ class ClientBudget : public std::enable_shared_from_this<ClientBudget> {
   bool admit_to_memory(ClientAccount& account, std::size_t bytes);
   // Evicts another, larger user's connections, so that `account` can add `bytes` of memory.
   bool make_room(const ClientAccount& account, std::size_t bytes);
-  bool admit_standing(ClientAccount& account, std::size_t percent);
+  bool admit_lasting(ClientAccount& account, std::size_t percent);
   bool admit_to_count(ClientAccount& account, Resource resource, std::size_t amount);
   // Makes room for `account`, which has just been counted. Returns the scarce resource if it has to
   // give way.
@@ -531,7 +531,7 @@ class ClientBudget : public std::enable_shared_from_this<ClientBudget> {
   bool may_overtake(ClientAccount& account, MemoryUse use, std::size_t bytes, const Turn& turn);
   bool is_small_admin(const ClientAccount& account, Resource resource, std::size_t amount);
   // `measure` is an index into budget_tree::Amounts, and `amount` is what the account wants to add.
-  Rival find_rival(const ClientAccount& account, std::size_t measure, std::size_t amount);
+  Competitor find_competitor(const ClientAccount& account, std::size_t measure, std::size_t amount);
 
   // Evicts connections of the largest user, but not `spared`, which may be null, until `needed` has
   // been released. Returns false if no connection could be evicted.

@@ -26,7 +26,7 @@ void require_valid(bool is_valid) {
 
 Watch::Watch(Connection& connection, const pb::WatchCreateRequest& request)
     : transport_(connection.transport()),
-      stream_(connection.start("Watch/Watch", to_watch_request(request), false)) {}
+      stream_(connection.start("Watch/Watch", to_watch_request(request), /*is_last=*/false)) {}
 
 // A message is a sequence of fields, and those of a WatchResponse are all numbers or have a length.
 std::optional<pb::Event> Watch::parse_event() {

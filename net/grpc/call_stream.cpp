@@ -494,7 +494,7 @@ void CallStream::finish(Status status) {
   if (output().empty()) {
     restart_output_timeout();
   }
-  set_authenticating(false);
+  set_authenticating(/*is_authenticating=*/false);
   stop_waiting();
   gate_.release_upload();
   update_usage();
@@ -516,9 +516,9 @@ void CallStream::submit_response() {
   if (status_ && output().empty()) {
     const StatusFields status(*status_);
     std::ranges::copy(status.fields(), fields.data() + count);
-    return submit_header({fields.data(), count + status.fields().size()}, false);
+    return submit_header({fields.data(), count + status.fields().size()}, /*has_body=*/false);
   }
-  submit_header({fields.data(), count}, true);
+  submit_header({fields.data(), count}, /*has_body=*/true);
 }
 
 // Pulls the next output as soon as the current message is copied. If that output is available

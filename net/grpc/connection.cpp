@@ -19,7 +19,7 @@ class GrpcProtocol final : public http2::Protocol {
       : limits_(std::move(limits)),
         factory_(std::move(factory)),
         account_(account),
-        memory_(account.charge(net::MemoryUse::standing, sizeof(*this))) {}
+        memory_(account.charge(net::MemoryUse::lasting, sizeof(*this))) {}
 
   void clear_header() override { std::ignore = std::exchange(header_, {}); }
 

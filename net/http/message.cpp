@@ -92,9 +92,10 @@ std::optional<Headers> split_query(std::string_view query) {
       continue;
     }
     const std::size_t equals = std::min(pair.find('='), pair.size());
-    std::optional<std::string> name = percent_decode(pair.substr(0, equals), true);
+    std::optional<std::string> name =
+        percent_decode(pair.substr(0, equals), /*plus_is_space=*/true);
     std::optional<std::string> value =
-        percent_decode(pair.substr(std::min(equals + 1, pair.size())), true);
+        percent_decode(pair.substr(std::min(equals + 1, pair.size())), /*plus_is_space=*/true);
     if (!name || !value) {
       return std::nullopt;
     }

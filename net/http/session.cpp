@@ -53,8 +53,8 @@ void Session::start(const net::ListenAddress& listener) {
     account_ = state_->budget->open_anonymous_account(remote_, on_evicted);
   }
   slot_ = std::make_unique<ConnectionSlot>(state_, account_);
-  account_->set_idle(true);
-  buffer_memory_ = account_->charge(net::MemoryUse::standing, sizeof(Session));
+  account_->set_idle(/*is_idle=*/true);
+  buffer_memory_ = account_->charge(net::MemoryUse::lasting, sizeof(Session));
   enable_receive_timestamps(socket_.next_layer());
   account_->set_socket(socket_.next_layer().native_handle());
   timeouts_.begin_header(SteadyClock::now());
@@ -205,7 +205,7 @@ void Session::admit(std::shared_ptr<Exchange> exchange, std::shared_ptr<void> au
   if (timeouts_.is_request_suspended()) {
     timeouts_.begin_request(SteadyClock::now());
   }
-  account_->set_idle(false);
+  account_->set_idle(/*is_idle=*/false);
   if (!limit_anonymous_body(header_, options)) {
     return reject(body_too_large(header_, options));
   }
@@ -285,7 +285,7 @@ void Session::dispatch() {
     return send(busy_response(*scarce));
   }
   set_phase(Phase::handling);
-  account_->set_idle(false);
+  account_->set_idle(/*is_idle=*/false);
   timeouts_.suspend();
   const std::shared_ptr<Exchange> exchange = std::move(exchange_);
   header_.request.started_at = *request_start_;
@@ -594,7 +594,7 @@ void Session::finish_response(SteadyClock::time_point now) {
     return linger();
   }
   set_phase(Phase::idle);
-  account_->set_idle(true);
+  account_->set_idle(/*is_idle=*/true);
   timeouts_.begin_idle(now);
   if (!reading_) {
     socket_.shrink_buffers();
@@ -609,7 +609,7 @@ void Session::finish_response(SteadyClock::time_point now) {
 
 void Session::request_next_chunk() {
   set_phase(Phase::awaiting_chunk);
-  account_->set_idle(false);
+  account_->set_idle(/*is_idle=*/false);
   timeouts_.suspend();
   ++request_id_;
   watch_for_disconnect();
@@ -643,7 +643,7 @@ void Session::linger() {
   boost::system::error_code ignored;
   socket_.shutdown(Socket::TcpSocket::shutdown_send, ignored);
   set_phase(Phase::lingering);
-  account_->set_idle(true);
+  account_->set_idle(/*is_idle=*/true);
   timeouts_.begin_linger(SteadyClock::now());
   reader_.clear();
   read();
@@ -651,7 +651,7 @@ void Session::linger() {
 
 void Session::check_deadline(SteadyClock::time_point now) {
   if ((phase_ == Phase::body || phase_ == Phase::writing) && timeouts_.is_transfer_slow(now)) {
-    account_->set_idle(true);
+    account_->set_idle(/*is_idle=*/true);
   }
   if (long_lived_.is_open() && !reading_ && phase_ != Phase::writing && account_->is_abandoned()) {
     return close();

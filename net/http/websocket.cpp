@@ -66,7 +66,7 @@ struct WebSocket::Session : std::enable_shared_from_this<Session> {
         upgrade(to_beast(request)),
         stream(std::move(socket)),
         buffer(state->options.websocket.message_bytes_max),
-        memory(request.account->charge(net::MemoryUse::standing, fixed_bytes())) {}
+        memory(request.account->charge(net::MemoryUse::lasting, fixed_bytes())) {}
 
   // Returns the most memory that the connection holds apart from its queued messages: the frame
   // buffer, one incoming message, and two copies of the opening request.

@@ -15,7 +15,7 @@ class Client {
  public:
   // What a connection holds, in bytes.
   struct Memory {
-    std::size_t standing = 0;
+    std::size_t lasting = 0;
     std::size_t output = 0;
     std::size_t other = 0;
     std::size_t shared = 0;        // The net::SharedOutput that it references.
@@ -29,7 +29,7 @@ class Client {
       : remote_(std::move(remote)),
         peer_identity_(std::move(peer_identity)),
         account_(std::move(account)),
-        standing_(account_->charge(net::MemoryUse::standing, 0)),
+        lasting_(account_->charge(net::MemoryUse::lasting, 0)),
         output_(account_->charge(net::MemoryUse::response, 0)),
         other_(account_->charge(net::Resource::memory, 0)),
         shared_(account_->charge_shared(0)),
@@ -45,13 +45,13 @@ class Client {
 
   bool is_anonymous() const { return account_->trust() == net::Trust::anonymous; }
 
-  // Returns the charged memory that is not standing or shared, in bytes.
+  // Returns the charged memory that is not lasting or shared, in bytes.
   std::size_t transient_bytes() const { return output_.amount() + other_.amount(); }
 
   void charge(const Memory& memory) {
     other_.resize(memory.other);
     output_.resize(memory.output);
-    standing_.resize(memory.standing);
+    lasting_.resize(memory.lasting);
     shared_.resize(memory.shared);
     short_output_.resize(memory.short_output);
   }
@@ -68,7 +68,7 @@ class Client {
   const std::string remote_;
   const std::shared_ptr<const net::PeerIdentity> peer_identity_;
   const std::shared_ptr<net::ClientAccount> account_;
-  net::Charge standing_;
+  net::Charge lasting_;
   net::Charge output_;
   net::Charge other_;
   net::Charge shared_;

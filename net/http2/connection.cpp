@@ -469,7 +469,7 @@ void Connection::write_later(std::string_view bytes) {
 void Connection::on_output_queued(std::size_t bytes) {
   // Many responses can arrive before the next flush.
   const StreamUsage& usage = streams_.usage();
-  if (usage.memory - usage.standing > client_.transient_bytes() + initial_window_bytes) {
+  if (usage.memory - usage.lasting > client_.transient_bytes() + initial_window_bytes) {
     update_account();
   }
   ping_acks_.record_sent(bytes);
@@ -493,10 +493,10 @@ bool Connection::has_too_much_unsent_output() const {
 
 void Connection::update_account() {
   const StreamUsage& usage = streams_.usage();
-  client_.charge({.standing = sizeof(Connection) + session_.allocated_bytes() + usage.standing,
+  client_.charge({.lasting = sizeof(Connection) + session_.allocated_bytes() + usage.lasting,
                   .output = usage.output + channel_.allocated_bytes(),
-                  .other = usage.memory - usage.standing - usage.output +
-                           header_.allocated_bytes() + unread_.capacity(),
+                  .other = usage.memory - usage.lasting - usage.output + header_.allocated_bytes() +
+                           unread_.capacity(),
                   .shared = usage.shared,
                   .short_output = usage.short_output});
   if (!is_closed_) {

@@ -36,7 +36,7 @@ RequestStream::RequestStream(Connection& connection,
 
 void RequestStream::open(const http::Http2Header& header, bool has_body) {
   const Client& client = connection().client();
-  set_authenticating(true);
+  set_authenticating(/*is_authenticating=*/true);
   request_->start(header, has_body, client.remote(), client.peer_identity());
 }
 
@@ -127,7 +127,7 @@ void RequestStream::send_header(const http::Headers& fields, bool has_body) {
   if (!is_open()) {
     return;
   }
-  set_authenticating(false);
+  set_authenticating(/*is_authenticating=*/false);
   input().consume(input().size());
   update_usage();
   std::vector<Field> encoded;

@@ -42,7 +42,7 @@ void Stream::update_usage() {
   const std::size_t unsent = output + output_.shared_bytes();
   const std::size_t input = input_.allocated_bytes();
   set_usage({.memory = own_bytes() + input - std::min(input, reserved_input_bytes()) + output,
-             .standing = is_streaming() ? own_bytes() : 0,
+             .lasting = is_streaming() ? own_bytes() : 0,
              .shared = output_.shared_bytes(),
              .input = input_.size(),
              .output = output,
@@ -71,7 +71,7 @@ void Stream::on_end_stream() {
 }
 
 void Stream::resume_later() {
-  set_authenticating(false);
+  set_authenticating(/*is_authenticating=*/false);
   connection_.waiting().add_resumed(id_);
   connection_.schedule_flush();
 }

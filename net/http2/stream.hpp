@@ -16,7 +16,7 @@ class Connection;
 // What one stream, or all streams of a connection, hold.
 struct StreamUsage {
   std::size_t memory = 0;          // All bytes except `shared`.
-  std::size_t standing = 0;        // The state of a long-lived stream, without its buffers.
+  std::size_t lasting = 0;         // The state of a long-lived stream, without its buffers.
   std::size_t shared = 0;          // Bytes of referenced net::SharedOutput.
   std::size_t input = 0;           // Bytes received and not yet passed to a handler.
   std::size_t output = 0;          // Unsent bytes, without `shared`.

@@ -48,7 +48,7 @@ void StreamTable::check_timeouts() {
 
 void StreamTable::replace_usage(const StreamUsage& previous, const StreamUsage& current) {
   usage_.memory += current.memory - previous.memory;
-  usage_.standing += current.standing - previous.standing;
+  usage_.lasting += current.lasting - previous.lasting;
   usage_.shared += current.shared - previous.shared;
   usage_.input += current.input - previous.input;
   usage_.output += current.output - previous.output;

@@ -147,7 +147,8 @@ std::optional<HandshakeError> Acceptor::choose_process(InboundLink& connected,
       connected.is_silent()) {
     return std::nullopt;
   }
-  if (!connected.contest()) {
+  connected.on_hello_from_other_process();
+  if (!connected.runs_beside_other_process()) {
     return HandshakeError{
         fmt::format("another process of {} is still connected", newcomer.node.text),
         HelloStatus::unavailable};

@@ -73,7 +73,7 @@ void InboundLink::on_frame(std::string_view payload) {
     const std::optional<Query> query = handlers_.on_query ? decode_query(payload) : std::nullopt;
     return query ? on_query(*query) : on_hello(payload);
   }
-  if (state_ == State::rejected) {
+  if (state_ == State::closing) {
     return;
   }
   if (const auto probe = decode_probe(payload)) {
@@ -86,13 +86,12 @@ void InboundLink::on_frame(std::string_view payload) {
   handlers_.messages.on_message(std::move(*message), hello_.storage_id);
 }
 
-// Like a rejected link, this one ignores further frames and closes once its response is written.
 void InboundLink::on_query(const Query& query) {
   if (const std::string error = stream_->verify_identity(query.sender); !error.empty()) {
     handlers_.on_auth_failure(error);
     return on_broken(error);
   }
-  state_ = State::rejected;
+  state_ = State::closing;
   is_query_ = true;
   handlers_.on_query(query, [weak = weak_from_this()](std::string_view body) {
     if (const auto self = weak.lock(); self && self->state_ != State::closed) {
@@ -133,7 +132,7 @@ void InboundLink::respond(const HelloResponse& response) {
   if (state_ == State::closed) {
     return;
   }
-  state_ = response.accepted() ? State::accepted : State::rejected;
+  state_ = response.accepted() ? State::accepted : State::closing;
   const std::size_t start = begin_frame(frames_);
   encode_hello_response(response, frames_);
   finish_frame(frames_, start);
@@ -164,18 +163,23 @@ void InboundLink::send_probe(const Probe& probe) {
   }
 }
 
-// The last frames of a process that has just ended can arrive after its successor's Hello.
-bool InboundLink::contest() {
+void InboundLink::on_hello_from_other_process() {
   const Clock::time_point now = Clock::now();
-  if (now - contested_at_ > limits_.silent_after) {
-    contested_since_ = now;
+  const bool begins_series = now - last_other_hello_at_ > limits_.silent_after;
+  if (begins_series) {
+    first_other_hello_at_ = now;
   }
-  contested_at_ = now;
-  return heard_at_ - contested_since_ > limits_.silent_after / 3;
+  last_other_hello_at_ = now;
+}
+
+// The last frames of a process that has just ended can arrive after its successor's first Hello, so
+// only a frame that arrives well after that Hello counts.
+bool InboundLink::runs_beside_other_process() const {
+  return heard_at_ - first_other_hello_at_ > limits_.silent_after / 3;
 }
 
 void InboundLink::flush() {
-  if (state_ == State::rejected && !stream_->is_writing()) {
+  if (state_ == State::closing && !stream_->is_writing()) {
     return on_broken("refused");
   }
   if (state_ == State::accepted && !stream_->is_writing()) {

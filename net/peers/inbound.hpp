@@ -85,13 +85,24 @@ class InboundLink : public std::enable_shared_from_this<InboundLink> {
   // Returns true if no frame has arrived for Limits::silent_after.
   bool is_silent() const { return Clock::now() - heard_at_ >= limits_.silent_after; }
 
-  // Records that another process of the same member asks for a link. Returns true if such requests
-  // and the frames on this link have overlapped for long enough to show that both processes run.
-  bool contest();
+  // Records that another process of the same member has asked for a link. A rejected process asks
+  // again and again.
+  void on_hello_from_other_process();
+  // Returns true if frames have kept arriving on this link while that process was asking, which
+  // shows that both processes run.
+  bool runs_beside_other_process() const;
 
  private:
   using Clock = std::chrono::steady_clock;
-  enum class State : std::uint8_t { awaiting_hello, rejected, accepted, closed };
+
+  enum class State : std::uint8_t {
+    awaiting_hello,
+    accepted,
+    // The link ignores further frames, and closes once it has written a rejection or the response
+    // to a query.
+    closing,
+    closed,
+  };
 
   void on_tls_handshake(const tls::HandshakeResult& handshake, bool allows_plaintext);
   void start_reading();
@@ -99,8 +110,8 @@ class InboundLink : public std::enable_shared_from_this<InboundLink> {
   void on_hello(std::string_view payload);
   void on_query(const Query& query);
   void respond(const HelloResponse& response);
-  // Writes the queued messages if no write is in progress. Closes a rejected link once the
-  // rejection has been written.
+  // Writes the queued messages if no write is in progress. Closes a closing link once its
+  // last frame has been written.
   void flush();
   void on_broken(const std::string& reason);
 
@@ -111,8 +122,9 @@ class InboundLink : public std::enable_shared_from_this<InboundLink> {
   bool is_query_ = false;
   Hello hello_;
   Clock::time_point heard_at_;
-  Clock::time_point contested_since_;
-  Clock::time_point contested_at_;
+  // The first and the latest of a series of Hellos from another process.
+  Clock::time_point first_other_hello_at_;
+  Clock::time_point last_other_hello_at_;
   SendQueue queue_;
   Clock::time_point backlog_until_;
   std::string frames_;  // Encoded frames for the next write.

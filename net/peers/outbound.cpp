@@ -277,10 +277,10 @@ void OutboundLink::on_hello_response(std::string_view payload) {
     identity_error = stream_->verify_identity(peer_);
   }
   if (!identity_error.empty()) {
-    return fail(DialError::certificate, identity_error, true);
+    return fail(DialError::certificate, identity_error, /*rejected=*/true);
   }
   if (const auto rejection = validate_version(response->max_version)) {
-    return fail(DialError::other, rejection->reason, true);
+    return fail(DialError::other, rejection->reason, /*rejected=*/true);
   }
   if (!response->accepted()) {
     const std::uint64_t attempt = attempt_;

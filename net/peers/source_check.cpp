@@ -1,12 +1,15 @@
 #include "net/peers/source_check.hpp"
 
 #include "core/text/ascii.hpp"
+#include "net/sockets/dns_resolver.hpp"
 
 #include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/post.hpp>
 
 #include <algorithm>
 #include <array>
 #include <cstring>
+#include <mutex>
 #include <netdb.h>
 #include <utility>
 
@@ -69,6 +72,33 @@ IpAddress canonical_address(const IpAddress& address) {
   return boost::asio::ip::address_v6(address.to_v6().to_bytes());
 }
 
+// Shared with the lookup thread, which holds `mutex` while it posts to the loop.
+struct SourceCheck::Lookup : std::enable_shared_from_this<Lookup> {
+  void post_outcome(bool matches) {
+    const std::lock_guard lock(mutex);
+    if (loop == nullptr) {
+      return;
+    }
+    boost::asio::post(*loop, [self = shared_from_this(), matches] {
+      if (const auto notify = std::exchange(self->done, nullptr)) {
+        notify(matches);
+      }
+    });
+  }
+
+  std::mutex mutex;
+  boost::asio::io_context* loop = nullptr;  // Null once the check is destroyed.
+  std::function<void(bool matches)> done;   // Accessed only on the loop.
+};
+
+SourceCheck::~SourceCheck() {
+  if (lookup_ != nullptr) {
+    lookup_->done = nullptr;
+    const std::lock_guard lock(lookup_->mutex);
+    lookup_->loop = nullptr;
+  }
+}
+
 void SourceCheck::start(boost::asio::io_context& loop,
                         const boost::asio::ip::address& remote,
                         const std::vector<std::string>& names,
@@ -88,20 +118,18 @@ void SourceCheck::start(boost::asio::io_context& loop,
   if (dns_names.empty()) {
     return done(false);
   }
-  // Lookup threads are limited, so all names share one. It yields the source if any name matches.
-  const auto resolve_all =
-      [source, dns_names](
-          const char* /*host*/, const char* port, const addrinfo* hints, addrinfo** result) {
-        return matches_in_dns(source, dns_names)
-                   ? ::getaddrinfo(source.to_string().c_str(), port, hints, result)
-                   : EAI_NONAME;
-      };
-  resolver_.emplace(loop, resolve_all);
-  resolver_->resolve(dns_names.front(),
-                     0,
-                     [source, done = std::move(done)](const net::AsyncResolver::Result& result) {
-                       done(result.has_value() && lists_address(*result, source));
-                     });
+  lookup_ = std::make_shared<Lookup>();
+  lookup_->loop = &loop;
+  lookup_->done = done;
+  // Lookup threads are limited, so all names share one.
+  const auto error = net::start_lookup_thread([lookup = lookup_, source, dns_names] {
+    const bool matches = matches_in_dns(source, dns_names);
+    return [lookup, matches] { lookup->post_outcome(matches); };
+  });
+  if (error) {
+    lookup_->done = nullptr;
+    done(false);
+  }
 }
 
 }  // namespace graftd::peers

@@ -1,12 +1,10 @@
 #pragma once
 
-#include "net/sockets/dns_resolver.hpp"
-
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/address.hpp>
 
 #include <functional>
-#include <optional>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -22,15 +20,22 @@ boost::asio::ip::address canonical_address(const boost::asio::ip::address& addre
 // second way. Use the object only on the loop's thread. Destroying it cancels the check.
 class SourceCheck {
  public:
+  SourceCheck() = default;
+  ~SourceCheck();
+  SourceCheck(const SourceCheck&) = delete;
+  SourceCheck& operator=(const SourceCheck&) = delete;
+
   // Passes the outcome to `done`, which runs before this call returns unless DNS is needed. A
-  // failed lookup counts as a mismatch. There is no timeout.
+  // failed lookup counts as a mismatch. There is no timeout. Call it once.
   void start(boost::asio::io_context& loop,
              const boost::asio::ip::address& remote,
              const std::vector<std::string>& names,
              std::function<void(bool matches)> done);
 
  private:
-  std::optional<net::AsyncResolver> resolver_;
+  struct Lookup;
+
+  std::shared_ptr<Lookup> lookup_;
 };
 
 }  // namespace graftd::peers

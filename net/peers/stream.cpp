@@ -158,7 +158,7 @@ void Stream::write(std::string& frames) {
         }
         if (error) {
           self->io_error_ = error;
-          return self->on_broken(describe_stream_error(error, true));
+          return self->on_broken(describe_stream_error(error, /*at_boundary=*/true));
         }
         self->outgoing_.clear();
         if (self->outgoing_.capacity() > retained_outgoing_bytes_max) {

@@ -407,11 +407,11 @@ http::Response render_response(const RouteContext& route,
           },
           [&](const kv::LeasesResponse& body) { return render_leases(route, body); },
           [](const kv::PagesResponse&) {
-            ensure(false, "no route responds with further pages");
+            abort_on_invariant_violation("no route responds with further pages");
             return http::Response();
           },
           [](const kv::ValuesResponse&) {
-            ensure(false, "no route responds with bare values");
+            abort_on_invariant_violation("no route responds with bare values");
             return http::Response();
           },
       },

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/base/types.hpp"
-#include "core/replica/base/effects.hpp"
+#include "core/replica/base/client_response.hpp"
 #include "net/http/message.hpp"
 #include "net/rest/routes.hpp"
 

@@ -2,7 +2,7 @@
 
 #include "core/base/types.hpp"
 #include "core/kv/request.hpp"
-#include "core/replica/base/effects.hpp"
+#include "core/replica/base/client_response.hpp"
 #include "core/replica/base/options.hpp"
 #include "net/auth/required_permission.hpp"
 #include "net/http/message.hpp"

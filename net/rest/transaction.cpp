@@ -229,7 +229,7 @@ http::Response render_key(const RouteContext& route, const kv::KeyValue& kv) {
   http::Response response;
   if (route.format.json) {
     std::string body;
-    append_key_value(body, kv, false);
+    append_key_value(body, kv, /*keys_only=*/false);
     response = http::json_response(200, std::move(body));
   } else {
     response.headers.emplace_back("Content-Type", "application/octet-stream");
@@ -257,7 +257,7 @@ http::Response render_prev_kv(const kv::TxnResponse& txn) {
   for (const kv::OperationResult& result : txn.result.results) {
     const auto* range = std::get_if<kv::RangeResult>(&result);
     if (range != nullptr && !range->kvs.empty()) {
-      append_key_value(body, range->kvs.front(), false);
+      append_key_value(body, range->kvs.front(), /*keys_only=*/false);
       return http::json_response(200, std::move(body) + "}");
     }
   }
@@ -342,7 +342,7 @@ http::Response render_txn(const RouteContext& route, const kv::TxnResponse& txn)
       body += "{\"deleted\":" + std::to_string(deletion->deleted) + "}";
     } else if (const auto* range = std::get_if<kv::RangeResult>(&result)) {
       body += '{';
-      append_range_result(body, *range, false);
+      append_range_result(body, *range, /*keys_only=*/false);
       body += '}';
     } else {
       body += "{}";

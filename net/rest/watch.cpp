@@ -23,7 +23,7 @@ constexpr std::size_t watch_chunk_bytes_max = 1 << 20;
 std::string render_event(const kv::WatchEvent& event) {
   std::string out;
   if (event.current) {
-    append_key_value(out, {event.key.str(), *event.current}, false);
+    append_key_value(out, {event.key.str(), *event.current}, /*keys_only=*/false);
     out.pop_back();
   } else {
     out += '{';
@@ -32,7 +32,7 @@ std::string render_event(const kv::WatchEvent& event) {
   }
   if (event.previous) {
     out += ",\"prev_kv\":";
-    append_key_value(out, {event.key.str(), *event.previous}, false);
+    append_key_value(out, {event.key.str(), *event.previous}, /*keys_only=*/false);
   }
   out += '}';
   return out;

@@ -54,27 +54,16 @@ Result resolve_blocking(const ResolveFunction& resolver,
   return AddressList(first);
 }
 
-// Starts a lookup on a detached thread, or returns why that is impossible. `on_done` runs on that
-// thread, which may outlive the caller and even main().
-std::optional<ResolveError> start_lookup_thread(const std::string& host,
-                                                const std::string& port,
-                                                ResolveFunction resolver,
-                                                std::function<void(Result)> on_done) {
-  if (lookups_in_progress().fetch_add(1) >= lookups_max) {
-    lookups_in_progress().fetch_sub(1);
-    return ResolveError{"too many DNS lookups are in progress"};
-  }
-  try {
-    std::thread([host, port, resolver = std::move(resolver), on_done = std::move(on_done)] {
-      Result result = resolve_blocking(resolver, host, port);
-      lookups_in_progress().fetch_sub(1);
-      on_done(std::move(result));
-    }).detach();
-  } catch (const std::system_error& error) {
-    lookups_in_progress().fetch_sub(1);
-    return ResolveError{std::string("cannot start the DNS lookup: ") + error.what()};
-  }
-  return std::nullopt;
+// `on_done` runs on the lookup thread.
+std::optional<ResolveError> start_resolving(const std::string& host,
+                                            const std::string& port,
+                                            ResolveFunction resolver,
+                                            std::function<void(Result)> on_done) {
+  return start_lookup_thread(
+      [host, port, resolver = std::move(resolver), on_done = std::move(on_done)] {
+        const auto result = std::make_shared<Result>(resolve_blocking(resolver, host, port));
+        return [on_done, result] { on_done(std::move(*result)); };
+      });
 }
 
 // Shared between resolve_host() and its lookup thread.
@@ -86,6 +75,24 @@ struct SharedResult {
 
 }  // namespace
 
+std::optional<ResolveError> start_lookup_thread(std::function<std::function<void()>()> lookup) {
+  if (lookups_in_progress().fetch_add(1) >= lookups_max) {
+    lookups_in_progress().fetch_sub(1);
+    return ResolveError{"too many DNS lookups are in progress"};
+  }
+  try {
+    std::thread([lookup = std::move(lookup)] {
+      const std::function<void()> report = lookup();
+      lookups_in_progress().fetch_sub(1);
+      report();
+    }).detach();
+  } catch (const std::system_error& error) {
+    lookups_in_progress().fetch_sub(1);
+    return ResolveError{std::string("cannot start the DNS lookup: ") + error.what()};
+  }
+  return std::nullopt;
+}
+
 Result resolve_host(const std::string& host,
                     std::uint16_t port,
                     Duration timeout,
@@ -95,12 +102,11 @@ Result resolve_host(const std::string& host,
     return *std::move(addresses);
   }
   const auto shared = std::make_shared<SharedResult>();
-  const auto error =
-      start_lookup_thread(host, service, std::move(resolver), [shared](Result result) {
-        const std::lock_guard lock(shared->mutex);
-        shared->result = std::move(result);
-        shared->ready.notify_all();
-      });
+  const auto error = start_resolving(host, service, std::move(resolver), [shared](Result result) {
+    const std::lock_guard lock(shared->mutex);
+    shared->result = std::move(result);
+    shared->ready.notify_all();
+  });
   if (error) {
     return *error;
   }
@@ -161,21 +167,20 @@ void AsyncResolver::resolve(const std::string& host, std::uint16_t port, Callbac
   if (!is_new) {
     return;
   }
-  const auto error =
-      start_lookup_thread(host, service, resolver_, [lookup = lookup](Result result) {
-        const std::lock_guard lock(lookup->mutex);
-        if (lookup->loop == nullptr) {
-          return;
-        }
-        const auto shared = std::make_shared<Result>(std::move(result));
-        boost::asio::post(*lookup->loop, [lookup, shared] {
-          lookup->is_done = true;
-          const Callback notify = std::exchange(lookup->callback, nullptr);
-          if (notify) {
-            notify(std::move(*shared));
-          }
-        });
-      });
+  const auto error = start_resolving(host, service, resolver_, [lookup = lookup](Result result) {
+    const std::lock_guard lock(lookup->mutex);
+    if (lookup->loop == nullptr) {
+      return;
+    }
+    const auto shared = std::make_shared<Result>(std::move(result));
+    boost::asio::post(*lookup->loop, [lookup, shared] {
+      lookup->is_done = true;
+      const Callback notify = std::exchange(lookup->callback, nullptr);
+      if (notify) {
+        notify(std::move(*shared));
+      }
+    });
+  });
   if (error) {
     const Callback notify = std::exchange(lookup->callback, nullptr);
     lookups_.erase({host, port});

@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 #include <netdb.h>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -34,6 +35,11 @@ using ResolveFunction = std::function<int(const char*, const char*, const addrin
 struct ResolveError {
   std::string message;
 };
+
+// Runs `lookup` on a detached thread, which may outlive the caller and even main(). The number of
+// such threads is limited. `lookup` returns the function that reports its result, which runs on the
+// same thread once that no longer counts. Returns an error if no thread can be started.
+std::optional<ResolveError> start_lookup_thread(std::function<std::function<void()>()> lookup);
 
 // Resolves `host` and `port` to TCP addresses, blocking for at most `timeout`. Returns an error if
 // the lookup fails or times out, or if too many lookups are in progress. An IP address is converted

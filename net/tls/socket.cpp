@@ -249,7 +249,7 @@ void Socket<Executor>::read_tls(std::span<char> buffer,
                               return pending->complete({error});
                             }
                             tls_->commit_input(size);
-                            read_tls(buffer, std::move(pending), true);
+                            read_tls(buffer, std::move(pending), /*has_waited=*/true);
                           });
 }
 

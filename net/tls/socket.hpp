@@ -54,7 +54,7 @@ class Socket {
   // async_handshake(). The handshake is charged in advance, because many connections can be
   // accepted before the first of them has begun.
   void charge_to(net::ClientAccount& account) {
-    memory_ = account.charge(net::MemoryUse::standing, Session::handshake_bytes_typical);
+    memory_ = account.charge(net::MemoryUse::lasting, Session::handshake_bytes_typical);
     budget_ = &account.budget();
     client_address_ = account.address();
   }
@@ -88,7 +88,7 @@ class Socket {
           first_buffers<boost::asio::mutable_buffer>(buffers)[0];
       return read_tls({static_cast<char*>(first.data()), first.size()},
                       wrap_handler(std::forward<Handler>(handler)),
-                      false);
+                      /*has_waited=*/false);
     }
     socket_.async_read_some(buffers, std::forward<Handler>(handler));
   }

@@ -138,7 +138,7 @@ std::optional<http::Response> Authenticator::authorize(const http::Request& requ
   if (permits(identity.permission, required)) {
     return std::nullopt;
   }
-  audit(false, action, identity, request.remote);
+  audit(/*allowed=*/false, action, identity, request.remote);
   const std::string requirement =
       "this request requires a token with the permission " + std::string(name_of(required));
   if (identity.permission != Permission::none) {
@@ -194,11 +194,11 @@ std::string Authenticator::log_out(const http::Request& request) {
 }
 
 void Authenticator::audit_allowed(const http::Request& request, std::string_view action) {
-  audit(true, action, authenticate(request), request.remote);
+  audit(/*allowed=*/true, action, authenticate(request), request.remote);
 }
 
 void Authenticator::audit_denied(const std::string& remote, std::string_view action) {
-  audit(false, action, {}, remote);
+  audit(/*allowed=*/false, action, {}, remote);
 }
 
 void Authenticator::audit(bool allowed,

@@ -84,7 +84,7 @@ AttemptOutcome classify(const http::Response& response) {
     return AttemptOutcome::retryable;
   }
   const bool success = response.status < 300;
-  if (from_node && (success || is_definite_failure(response.status, true))) {
+  if (from_node && (success || is_definite_failure(response.status, /*from_node=*/true))) {
     return AttemptOutcome::completed;
   }
   return is_definite_failure(response.status, from_node) ? AttemptOutcome::retryable

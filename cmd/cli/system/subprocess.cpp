@@ -10,6 +10,8 @@
 #include <fcntl.h>
 #include <filesystem>
 #include <iostream>
+#include <optional>
+#include <sched.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
@@ -42,24 +44,42 @@ std::vector<std::string> child_environment(const SpawnOptions& options) {
   return entries;
 }
 
-// Returns 0 if the other side closed the socket without sending a number.
-int receive_int(int socket) {
-  int number = 0;
-  while (::recv(socket, &number, sizeof number, MSG_WAITALL) < 0 && errno == EINTR) {
+// `strings` must outlive the result.
+std::vector<char*> to_c_strings(std::vector<std::string>& strings) {
+  std::vector<char*> pointers;
+  pointers.reserve(strings.size() + 1);
+  for (std::string& text : strings) {
+    pointers.push_back(text.data());
   }
-  return number;
+  pointers.push_back(nullptr);
+  return pointers;
 }
 
-void send_int(int socket, int number) { ::send(socket, &number, sizeof number, MSG_NOSIGNAL); }
+// Returns nullopt if the other side closed the socket without sending a value.
+template <class Value>
+std::optional<Value> receive_value(int socket) {
+  Value value{};
+  ssize_t size = 0;
+  do {
+    size = ::recv(socket, &value, sizeof value, MSG_WAITALL);
+  } while (size < 0 && errno == EINTR);
+  return size > 0 ? std::optional(value) : std::nullopt;
+}
+
+template <class Value>
+void send_value(int socket, const Value& value) {
+  ::send(socket, &value, sizeof value, MSG_NOSIGNAL);
+}
 
 bool redirect(int from, int to) { return from < 0 || ::dup2(from, to) >= 0; }
 
-// Runs in the child. Waits for the parent's permission, and sends errno if the exec fails.
+// Runs in the child. Waits for the parent's permission, and sends a SpawnError if it fails. It must
+// not allocate memory, because another thread may have held the allocator's lock during the fork.
 [[noreturn]] void exec_when_released(
     int socket, pid_t parent, const SpawnOptions& options, char** arguments, char** environment) {
   ::prctl(PR_SET_PDEATHSIG, options.parent_death_signal);
   // A parent that has ended before the line above sends no signal.
-  if (::getppid() != parent || receive_int(socket) == 0) {
+  if (::getppid() != parent || !receive_value<char>(socket)) {
     ::_exit(exit_not_found);
   }
   sigset_t no_signals;
@@ -69,19 +89,18 @@ bool redirect(int from, int to) { return from < 0 || ::dup2(from, to) >= 0; }
   for (const int fd : options.passed_fds) {
     ::fcntl(fd, F_SETFD, 0);
   }
+  if (options.new_network_namespace && ::unshare(CLONE_NEWNET) != 0) {
+    send_value(socket, SpawnError{SpawnError::Step::unshare, errno});
+    ::_exit(exit_not_found);
+  }
+  const int error_fd = options.error_fd >= 0 ? options.error_fd : options.output_fd;
   if (redirect(options.stdin_fd, STDIN_FILENO) && redirect(options.output_fd, STDOUT_FILENO) &&
-      redirect(options.output_fd, STDERR_FILENO)) {
-    environ = environment;
+      redirect(error_fd, STDERR_FILENO)) {
+    environ = environment;  // execvpe() would search the parent's PATH.
     ::execvp(arguments[0], arguments);
   }
-  send_int(socket, errno);
+  send_value(socket, SpawnError{SpawnError::Step::exec, errno});
   ::_exit(exit_not_found);
-}
-
-pid_t report_spawn_failure(const SpawnOptions& options, int error) {
-  std::cerr << "graftd: cannot run " << options.argv.front() << ": " << errno_message(error)
-            << "\n";
-  return -1;
 }
 
 }  // namespace
@@ -98,24 +117,14 @@ std::vector<int> inheritable_fds() {
   return fds;
 }
 
-std::vector<char*> to_c_strings(std::vector<std::string>& strings) {
-  std::vector<char*> pointers;
-  pointers.reserve(strings.size() + 1);
-  for (std::string& text : strings) {
-    pointers.push_back(text.data());
-  }
-  pointers.push_back(nullptr);
-  return pointers;
-}
-
-pid_t spawn_program(const SpawnOptions& options) {
+std::variant<pid_t, SpawnError> try_spawn_program(const SpawnOptions& options) {
   std::vector<std::string> argv = options.argv;
   std::vector<std::string> env_vars = child_environment(options);
   std::vector<char*> arguments = to_c_strings(argv);
   std::vector<char*> environment = to_c_strings(env_vars);
   std::array<int, 2> sockets{};
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, sockets.data()) != 0) {
-    return report_spawn_failure(options, errno);
+    return SpawnError{SpawnError::Step::fork, errno};
   }
   const auto [parent_end, child_end] = sockets;
   const pid_t parent = ::getpid();
@@ -124,24 +133,43 @@ pid_t spawn_program(const SpawnOptions& options) {
     ::close(parent_end);
     exec_when_released(child_end, parent, options, arguments.data(), environment.data());
   }
-  int error = child < 0 ? errno : 0;
+  const int fork_error = errno;
   ::close(child_end);
-  if (child > 0) {
-    if (options.new_process_group) {
-      ::setpgid(child, child);
-    }
-    if (options.before_exec) {
-      options.before_exec(child);
-    }
-    send_int(parent_end, 1);
-    error = receive_int(parent_end);
+  if (child < 0) {
+    ::close(parent_end);
+    return SpawnError{SpawnError::Step::fork, fork_error};
   }
+  if (options.new_process_group) {
+    ::setpgid(child, child);
+  }
+  if (options.before_exec) {
+    options.before_exec(child);
+  }
+  send_value(parent_end, '!');
+  const std::optional<SpawnError> failure = receive_value<SpawnError>(parent_end);
   ::close(parent_end);
-  if (child > 0 && error != 0) {
-    while (::waitpid(child, nullptr, 0) < 0 && errno == EINTR) {
-    }
+  if (failure) {
+    wait_for_program(child);
+    return *failure;
   }
-  return error == 0 ? child : report_spawn_failure(options, error);
+  return child;
+}
+
+pid_t spawn_program(const SpawnOptions& options) {
+  const std::variant<pid_t, SpawnError> result = try_spawn_program(options);
+  if (const auto* failure = std::get_if<SpawnError>(&result)) {
+    std::cerr << "graftd: cannot run " << options.argv.front() << ": "
+              << errno_message(failure->error) << "\n";
+    return -1;
+  }
+  return std::get<pid_t>(result);
+}
+
+int wait_for_program(pid_t child) {
+  int status = 0;
+  while (::waitpid(child, &status, 0) < 0 && errno == EINTR) {
+  }
+  return to_exit_code(status);
 }
 
 int to_exit_code(int status) {
@@ -168,10 +196,7 @@ int run_program(SpawnOptions options, const std::string& input, const std::stop_
            errno == EINTR) {
     }
   }
-  int status = 0;
-  while (::waitpid(child, &status, 0) < 0 && errno == EINTR) {
-  }
-  return to_exit_code(status);
+  return wait_for_program(child);
 }
 
 }  // namespace graftd::cli

@@ -1,15 +1,18 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <stop_token>
 #include <string>
 #include <string_view>
 #include <sys/types.h>
 #include <utility>
+#include <variant>
 #include <vector>
 
-// Starts the user's program for `client watch`, `lock`, `elect` and `demo`, and the demo's nodes.
+// Starts every program that graftd runs: the user's for `client watch`, `lock`, `elect` and `demo`,
+// the demo's nodes, the replay of a lesson, and the tools of `chaos`.
 
 namespace graftd::cli {
 
@@ -34,8 +37,10 @@ struct SpawnOptions {
   std::function<bool(std::string_view)> inherits = [](std::string_view) { return true; };
   int stdin_fd = -1;               // The child's standard input; -1 to inherit ours.
   int output_fd = -1;              // Its standard output and error; -1 to inherit ours.
+  int error_fd = -1;               // Its standard error, if that is not `output_fd`.
   std::vector<int> passed_fds{};   // The only descriptors above 2 that the child inherits.
   bool new_process_group = false;  // Lets one signal reach the child and its descendants.
+  bool new_network_namespace = false;
   // The signal that the child receives when the calling thread ends, however it ends; 0 for none.
   int parent_death_signal = 0;
   // Called in the parent while the child exists but has not run the program yet. Must not throw.
@@ -47,13 +52,23 @@ struct SpawnOptions {
 // Asio's sockets.
 std::vector<int> inheritable_fds();
 
-// Returns a null-terminated array of pointers into `strings`, which must outlive the result.
-std::vector<char*> to_c_strings(std::vector<std::string>& strings);
+// Why a program could not be started.
+struct SpawnError {
+  enum class Step : std::uint8_t { fork, unshare, exec };
+
+  Step step = Step::fork;
+  int error = 0;  // The value of errno.
+};
 
 // Starts a child process, searching the child's PATH for the program, and returns its PID; the
-// caller must reap the child. If the program cannot be started, prints the reason to standard error
-// and returns -1.
+// caller must reap the child.
+std::variant<pid_t, SpawnError> try_spawn_program(const SpawnOptions& options);
+
+// Like try_spawn_program(), but prints an error to standard error, and then returns -1.
 pid_t spawn_program(const SpawnOptions& options);
+
+// Waits for the child to exit, reaps it, and returns what to_exit_code() makes of its status.
+int wait_for_program(pid_t child);
 
 // Converts a waitpid() status to an exit code as a shell does: the process's own exit code, or 128
 // plus the number of the signal that killed it.

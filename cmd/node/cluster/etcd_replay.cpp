@@ -74,13 +74,13 @@ class Replay {
     switch (request.request_case()) {
       case Request::kPut:
         *txn.add_success()->mutable_request_put() = parse<pb::PutRequest>(request.put());
-        return write(txn, false);
+        return write(txn, /*is_txn=*/false);
       case Request::kDeleteRange:
         *txn.add_success()->mutable_request_delete_range() =
             parse<pb::DeleteRangeRequest>(request.delete_range());
-        return write(txn, false);
+        return write(txn, /*is_txn=*/false);
       case Request::kTxn:
-        return write(parse<pb::TxnRequest>(request.txn()), true);
+        return write(parse<pb::TxnRequest>(request.txn()), /*is_txn=*/true);
       case Request::kCompaction:
         return compact(parse<pb::CompactionRequest>(request.compaction()).revision());
       case Request::kLeaseGrant:
@@ -97,7 +97,7 @@ class Replay {
         return require(users_.auth_enabled == request.has_auth_enable(),
                        "enables or disables authentication");
       case Request::REQUEST_NOT_SET:
-        return require(false, "changes users or roles, or is of an unknown type");
+        return require(/*condition=*/false, "changes users or roles, or is of an unknown type");
       default:
         return;  // The other known requests change nothing that graftd keeps.
     }

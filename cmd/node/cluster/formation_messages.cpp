@@ -16,41 +16,82 @@ namespace {
 
 using formation::Rule;
 
-// What selects among the texts of one rule.
-struct Facts {
-  bool always = true;
-  bool has_evidence;
-  bool lacks_evidence;
-  bool is_peer_starting;
-  bool can_peer_create;
-  bool is_name_taken;
-  bool has_join_flag;
-  bool may_only_join;
-  bool has_lost_store;
-  bool was_restored;
-  bool wants_force;
-  bool has_peer_etcd_data;
-  bool has_same_source;
-  bool has_etcd_data;
-  bool has_members;
-  bool has_majority;
-  bool has_peer_leader;
-  bool holds_source;
-  bool is_convertible;
-  bool is_own_address;
+// What a decision was made from.
+struct Situation {
+  const formation::Decision& decision;
+  const formation::Report& peer;  // The decision's evidence.
+  const formation::View& view;
+  const formation::Record& record;
+  const Options& options;
 };
 
-// The detail can refer to the values in explain(). For a removal, it is only the reason.
+// The conditions that select among the texts of one rule.
+namespace when {
+
+bool always(const Situation&) { return true; }
+
+bool has_evidence(const Situation& s) { return !s.peer.node.text.empty(); }
+
+bool lacks_evidence(const Situation& s) { return !has_evidence(s); }
+
+bool is_peer_starting(const Situation& s) { return s.peer.is_starting; }
+
+bool can_peer_create(const Situation& s) { return s.peer.can_create; }
+
+bool has_peer_leader(const Situation& s) { return s.peer.is_current; }
+
+bool has_peer_etcd_data(const Situation& s) { return s.peer.etcd.has_value(); }
+
+bool is_name_taken(const Situation& s) { return s.peer.configuration.contains(s.options.id); }
+
+bool is_own_address(const Situation& s) {
+  return s.peer.endpoint.address == to_string(s.options.raft_advertised);
+}
+
+bool has_members(const Situation& s) { return !s.decision.members.empty(); }
+
+bool has_join_flag(const Situation& s) { return !s.options.join.empty(); }
+
+bool may_only_join(const Situation& s) { return has_join_flag(s) || s.record.has_seen_cluster; }
+
+bool has_lost_store(const Situation& s) {
+  return !has_join_flag(s) && s.options.may_create_cluster &&
+         (s.record.has_seen_cluster || s.decision.rule == Rule::not_found);
+}
+
+bool was_restored(const Situation& s) { return s.record.lineage.backup_id != 0; }
+
+bool holds_source(const Situation& s) { return was_restored(s) && s.view.has_data; }
+
+bool wants_force(const Situation& s) { return s.options.force_new_cluster && !s.view.is_running; }
+
+bool has_etcd_data(const Situation& s) { return s.view.etcd.has_value(); }
+
+bool is_convertible(const Situation& s) { return s.view.etcd && s.view.etcd->is_convertible; }
+
+bool has_same_source(const Situation& s) {
+  return s.view.etcd && s.peer.etcd && s.peer.etcd->source_id == s.view.etcd->source_id;
+}
+
+// The decision's members, which are missing, are a minority of etcd's voters.
+bool has_majority(const Situation& s) {
+  const std::optional<formation::EtcdLog>& log = s.peer.etcd ? s.peer.etcd : s.view.etcd;
+  const auto is_voter = [](const auto& member) { return !member.second.is_learner; };
+  return log && 2 * std::ssize(s.decision.members) < std::ranges::count_if(log->members, is_voter);
+}
+
+}  // namespace when
+
+// The detail can refer to the values in explain().
 struct Text {
   Rule rule;
-  bool Facts::* condition;
+  bool (*condition)(const Situation&);
   std::string_view message;
   std::string_view detail;
   int exit_code = 0;
 };
 
 constexpr std::string_view refusal = "cannot start";
-constexpr std::string_view removal = "this node was removed from the cluster";
 constexpr std::string_view already_forced =
     "{peer} runs cluster {other}, which has already replaced {cluster} by force, so this directory "
     "is out of date; {replace}, or stop that cluster and add {confirmation} to go back to this "
@@ -75,7 +116,7 @@ constexpr std::string_view leaving =
 // The first matching row applies.
 constexpr Text texts[] = {
     {Rule::clone,
-     &Facts::always,
+     when::always,
      refusal,
      "this data directory is a copy of the directory of {name}, which is running at {address}; to "
      "move that member here, stop it for good, copy its directory again because this copy lacks "
@@ -83,20 +124,20 @@ constexpr Text texts[] = {
      "add a member, use an empty directory and another name",
      exit_rejected},
     {Rule::unreached,
-     &Facts::is_own_address,
+     when::is_own_address,
      misplaced,
      "{address} does not lead to this node yet{failures}, so it waits, because it could be a copy; "
      "check DNS, the firewall and {raddr}; under Kubernetes, a cached DNS answer expires within "
      "about 30 s, "
      "and the headless Service needs publishNotReadyAddresses: true"},
     {Rule::unreached,
-     &Facts::has_etcd_data,
+     when::has_etcd_data,
      misplaced,
      "etcd has registered {name} at {address}, where this node cannot be reached{failures}; it may "
      "run on a copy, so it takes no part; if the member has moved, run `etcdctl member update` "
      "under etcd first; {undo}"},
     {Rule::unreached,
-     &Facts::always,
+     when::always,
      misplaced,
      "the cluster has registered {name} at {address}, where this node cannot be reached{failures}; "
      "it may run on a copy, so it takes no part; only if the member has moved and the original is "
@@ -104,249 +145,238 @@ constexpr Text texts[] = {
      "members in {list}, and {moved_from}={address}; if the original has run since this copy was "
      "made, copy its directory again first"},
     {Rule::move,
-     &Facts::always,
+     when::always,
      "moving this member",
      "{name} leaves {address}; {moved_from} has no further effect once the member list shows that"},
     {Rule::await_majority,
-     &Facts::has_evidence,
+     when::has_evidence,
      "peer has another member list",
      "{address} has another {list} or token; give all members the same"},
-    {Rule::await_majority, &Facts::has_lost_store, "waiting for the cluster", lost_store},
-    {Rule::await_majority, &Facts::may_only_join, "waiting for the cluster", "{errors}"},
+    {Rule::await_majority, when::has_lost_store, "waiting for the cluster", lost_store},
+    {Rule::await_majority, when::may_only_join, "waiting for the cluster", "{errors}"},
     {Rule::await_majority,
-     &Facts::was_restored,
+     when::was_restored,
      "waiting for a majority of the initial members",
      "{errors}; start the other members, which the backup may name instead of {list}; to restore "
      "to fewer members, start exactly one with {force}"},
     {Rule::await_majority,
-     &Facts::has_members,
+     when::has_members,
      "waiting for all initial members",
      "waiting for {members}{failures}; a member that does not answer may have data, so an empty "
      "cluster is created only when all members in {list} have none; start them with the same "
      "{list} and TLS settings"},
     {Rule::await_majority,
-     &Facts::always,
+     when::always,
      "waiting for a majority of the initial members",
      "{errors}; start the other members in {list}"},
     {Rule::await_rival,
-     &Facts::has_peer_etcd_data,
+     when::has_peer_etcd_data,
      "waiting for the cluster",
      "{address} has etcd's data and this node has none, so it creates no cluster; check "
      "--data-dir, or remove this member with etcd first"},
     {Rule::await_rival,
-     &Facts::is_peer_starting,
+     when::is_peer_starting,
      "waiting for the cluster",
      "{errors}; that node may be loading the data of a cluster, so this one creates none"},
     {Rule::await_rival,
-     &Facts::can_peer_create,
+     when::can_peer_create,
      "peer has another member list",
      "{address} may create a cluster from another {list}, so this node creates none; "
      "give all members the same list and restart them"},
     {Rule::await_rival,
-     &Facts::always,
+     when::always,
      "waiting for the cluster",
      "{address} had a cluster or could create one, so this node creates none; "
      "start it or, if it is lost for good, restart the new nodes without it in {list}"},
     {Rule::other_list,
-     &Facts::always,
+     when::always,
      "peer has another member list",
      "the cluster at {address} was created from another {list} or token; start this node with the "
      "same"},
     {Rule::await_leader,
-     &Facts::always,
+     when::always,
      "waiting for the cluster",
      "{address} has no leader; {no_leader}"},
     {Rule::await_join,
-     &Facts::always,
+     when::always,
      "waiting for the cluster",
      "the cluster has not added this node yet"},
-    {Rule::rejected,
-     &Facts::always,
-     refusal,
-     "rejected by the cluster: {rejection}",
-     exit_rejected},
-    {Rule::other_backup, &Facts::always, refusal, partly_restored, exit_rejected},
-    {Rule::lost_data, &Facts::was_restored, refusal, partly_restored, exit_rejected},
+    {Rule::rejected, when::always, refusal, "rejected by the cluster: {rejection}", exit_rejected},
+    {Rule::other_backup, when::always, refusal, partly_restored, exit_rejected},
+    {Rule::lost_data, when::was_restored, refusal, partly_restored, exit_rejected},
     {Rule::lost_data,
-     &Facts::has_peer_leader,
+     when::has_peer_leader,
      refusal,
      "member {member_id:x} has already been bootstrapped, but this directory does not have its "
      "data; check --data-dir, or {replace}",
      exit_rejected},
     {Rule::lost_data,
-     &Facts::always,
+     when::always,
      refusal,
      "member {member_id:x} has already been bootstrapped, and cannot be replaced while {address} "
      "has no leader, so check --data-dir; {no_leader}",
      exit_rejected},
     {Rule::no_place,
-     &Facts::always,
+     when::always,
      refusal,
      "error validating peerURLs: the cluster at {address} has no member with the peer URL "
      "{peer_url}; run `etcdctl member add {name} --peer-urls={peer_url}` first",
      exit_rejected},
     {Rule::not_found,
-     &Facts::has_evidence,
+     when::has_evidence,
      refusal,
      "cannot join through {address}: it has no leader or cannot add a member; {no_leader}",
      exit_not_found},
     {Rule::not_found,
-     &Facts::has_join_flag,
+     when::has_join_flag,
      refusal,
      "found no cluster to join: {errors}; start a node there first, pass a member's client address "
      "with -join host:port, or start without -join to create a cluster",
      exit_not_found},
-    {Rule::not_found, &Facts::has_lost_store, refusal, lost_store, exit_not_found},
+    {Rule::not_found, when::has_lost_store, refusal, lost_store, exit_not_found},
     {Rule::not_found,
-     &Facts::always,
+     when::always,
      refusal,
      "cannot fetch cluster info from peer urls: {errors}; start the other members, or use "
      "--initial-cluster-state=new to create a cluster",
      exit_not_found},
     {Rule::await_etcd_members,
-     &Facts::has_majority,
+     when::has_majority,
      etcd_wait,
      "waiting for {members}{failures}; start graftd on the data directory of each voter; to go on "
      "without voters that are lost, restart this member with {abandon}={members}, which loses no "
      "acknowledged write; {undo}"},
     {Rule::await_etcd_members,
-     &Facts::always,
+     when::always,
      etcd_wait,
      "waiting for {members}{failures}; start graftd on the data directory of each voter; only if "
      "no majority is left, restart {best}, which has the best log so far, with {force}, and lose "
      "the writes that only the others have; {undo}"},
     {Rule::await_conversion,
-     &Facts::always,
+     when::always,
      "waiting for the conversion of etcd's data",
      "{peer} has the latest writes, and converts them once all voters agree; see their logs"},
     {Rule::odd_members,
-     &Facts::always,
+     when::always,
      etcd_difference,
      "the committed data of {members} differs from that of the majority; to go on with the "
      "majority's, restart any member with {abandon}={members}; {undo}"},
     {Rule::differing_members,
-     &Facts::always,
+     when::always,
      etcd_difference,
      "the committed data of {members} differs, and no majority shows which is right; find that out "
      "with etcd, and start a member that is right with the names of the others in {abandon}, and "
      "also with {force} if that leaves no majority; {undo}"},
     {Rule::abandoned,
-     &Facts::always,
+     when::always,
      "waiting for the conversion of etcd's data",
      "{abandon} names this member, so it receives the data of the others once they serve"},
     {Rule::fence,
-     &Facts::always,
+     when::always,
      "replacing etcd's database with a fence",
      "{directory}/member/snap/db has no data from now on, so a copy of that file is no backup; "
      "change jobs that copy it to `etcdctl snapshot save`"},
     {Rule::convert,
-     &Facts::has_members,
+     when::has_members,
      "the data of some etcd members was not compared",
      "damaged or too far behind to compare: {members}; such members receive the data of this one"},
     {Rule::mixed_sources,
-     &Facts::has_same_source,
+     when::has_same_source,
      refusal,
      "two members have the name {peer}; give each its own --name; {undo}",
      exit_rejected},
     {Rule::mixed_sources,
-     &Facts::always,
+     when::always,
      refusal,
      "{peer} at {address} has other data than this member: the directories are a mixture of "
      "restored and live ones, or come from different backups, member lists or clusters; restore "
      "the same file with the same tool on every member, or on none; {undo}",
      exit_rejected},
     {Rule::inconvertible,
-     &Facts::is_convertible,
+     when::is_convertible,
      refusal,
      "{directory} has the latest writes of the etcd cluster, but one of them removes this member "
      "({undo}); start etcd on all members, put any key, and stop etcd",
      1},
     {Rule::inconvertible,
-     &Facts::always,
+     when::always,
      refusal,
      "{directory} has the latest writes of the etcd cluster, but cannot be converted exactly "
      "({undo}): ",
      1},
     {Rule::other_source,
-     &Facts::wants_force,
+     when::wants_force,
      refusal,
      "{peer} at {address} already runs cluster {other} on the data of this etcd cluster, so "
      "{force} would make a second one; remove that flag; if that cluster has lost its quorum, use "
      "it on {peer} instead; only to lose its writes, stop that cluster",
      exit_rejected},
     {Rule::other_source,
-     &Facts::always,
+     when::always,
      refusal,
      "{directory} has etcd's data, but {peer} at {address} runs cluster {other}, which was not "
      "converted from it, or has no place for this member; if that cluster is the right one, "
      "{replace}; otherwise stop that cluster, and lose its writes; {keep}",
      exit_rejected},
     {Rule::nothing_to_force,
-     &Facts::always,
+     when::always,
      refusal,
      "directory {directory} contains no node data, or only a damaged log; {force} requires the "
      "data directory of a former member",
      1},
     {Rule::await_log,
-     &Facts::always,
+     when::always,
      "waiting for the cluster",
      "{address} is starting too, and may have to go first; see its log"},
     {Rule::better_log,
-     &Facts::always,
+     when::always,
      refusal,
      "{peer} at {address} has writes that this member lacks, which {force} would discard; use that "
      "flag on {peer} instead or, to lose those writes, add {confirmation}",
      exit_rejected},
     {Rule::ignore_force,
-     &Facts::has_evidence,
+     when::has_evidence,
      "ignoring the force flag because the quorum is not lost",
      "{force} would stop {peer} and the other members, which run without this one; remove that "
      "flag or, to lose the later writes, add {confirmation}"},
     {Rule::ignore_force,
-     &Facts::always,
+     when::always,
      "ignoring the force flag because it counts only once",
      "remove {force} from the configuration"},
     {Rule::force_needs_confirmation,
-     &Facts::has_evidence,
+     when::has_evidence,
      "no leader, and the force flag was ignored",
      "{peer} has writes that this member lacks; if the other members are permanently lost, use "
      "{force} on {peer} instead"},
     {Rule::force_needs_confirmation,
-     &Facts::always,
+     when::always,
      "no leader, and the force flag was ignored",
      "{force} was set at an earlier start and has no effect now; if the other members are "
      "permanently lost, restart this one with {confirm}={cluster}, which loses the writes that "
      "only they have"},
     {Rule::outdated,
-     &Facts::always,
+     when::always,
      refusal,
      "{directory} is an old copy from when {name} was the only voter, but {peer} at {address} has "
      "a later membership; {replace}; {keep}",
      exit_rejected},
     {Rule::evicted,
-     &Facts::lacks_evidence,
+     when::lacks_evidence,
      replacement,
      "{name} was removed when a new cluster was forced from {cluster}; to rejoin, {replace}; only "
      "if all other members are stopped for good, add {confirmation} to go back to this copy and "
      "lose the later writes; {keep}",
      exit_rejected},
-    {Rule::evicted, &Facts::wants_force, refusal, already_forced, exit_rejected},
-    {Rule::evicted, &Facts::always, removal, "{peer} has replaced that cluster with {force}"},
-    {Rule::replaced, &Facts::wants_force, refusal, already_forced, exit_rejected},
+    {Rule::evicted, when::wants_force, refusal, already_forced, exit_rejected},
+    {Rule::replaced, when::wants_force, refusal, already_forced, exit_rejected},
     {Rule::replaced,
-     &Facts::always,
+     when::always,
      replacement,
      "{peer} at {address} runs cluster {other}, which was forced from {cluster}; if that was a "
      "mistake, stop it and start this node again; otherwise {replace}; {keep}",
      exit_rejected},
-    {Rule::removed,
-     &Facts::is_name_taken,
-     removal,
-     "the members report that another node now has its name"},
-    {Rule::removed, &Facts::has_evidence, removal, "according to the other members"},
-    {Rule::removed, &Facts::always, removal, "according to its own log"},
     {Rule::diverged,
-     &Facts::always,
+     when::always,
      "this node has committed entries that its cluster has lost",
      "the cluster lacks writes that are committed in {directory}, because the disks of other "
      "members were rolled back; {replace}; `graftd export` saves the lost writes from the old "
@@ -354,33 +384,33 @@ constexpr Text texts[] = {
      exit_rejected},
     // The caller appends the damage and its remedy to the next two.
     {Rule::await_repair,
-     &Facts::always,
+     when::always,
      "data directory is damaged; waiting for the other members",
      "this member repairs itself once the other voters have a quorum and a leader without it, so "
      "start the other members. With fewer than three voters, that never happens. Until then: "},
-    {Rule::irreparable, &Facts::always, refusal, "", 1},
-    {Rule::leave_forming, &Facts::always, "leaving an empty cluster to join another", leaving},
-    {Rule::leave_duplicate, &Facts::always, "leaving an empty cluster to join another", leaving},
+    {Rule::irreparable, when::always, refusal, "", 1},
+    {Rule::leave_forming, when::always, "leaving an empty cluster to join another", leaving},
+    {Rule::leave_duplicate, when::always, "leaving an empty cluster to join another", leaving},
     {Rule::duplicate,
-     &Facts::always,
+     when::always,
      "this node is a member of an older cluster but has bootstrapped a new one",
      "{peer} lists this node in cluster {other}, but the new cluster {cluster} has accepted writes "
      "or has other members; to rejoin the older cluster without those writes, {replace}; to keep "
      "both clusters, start once with {force}; {keep}",
      exit_rejected},
     {Rule::stalled,
-     &Facts::holds_source,
+     when::holds_source,
      "waiting for a majority of the initial members",
      "cluster {cluster} is still forming, and this member has its data; start the other members "
      "or, if they are lost or in another such cluster, restart this one with {force}"},
     {Rule::stalled,
-     &Facts::always,
+     when::always,
      "waiting for a majority of the initial members",
      "cluster {cluster} has served no client yet; start the other members in {list}; if they are "
      "lost or in another such cluster, stop all nodes, move their directories aside and start them "
      "again"},
     {Rule::foreign_endpoint,
-     &Facts::always,
+     when::always,
      "peer address belongs to another cluster",
      "{address} belongs to cluster {other}, {name} to cluster {cluster}, where it stays; each "
      "may have the only copy of some writes, so keep all data directories; if that cluster is "
@@ -388,59 +418,43 @@ constexpr Text texts[] = {
      "them as docs/operations/disaster-recovery.md describes"},
 };
 
-std::ptrdiff_t count_etcd_voters(const std::optional<formation::EtcdLog>& log) {
-  return log ? std::ranges::count_if(log->members,
-                                     [](const auto& member) { return !member.second.is_learner; })
-             : 0;
+// How this node knows of its removal, if no row of `texts` applies.
+struct Removal {
+  Rule rule;
+  bool (*condition)(const Situation&);
+  std::string_view reason;
+};
+
+constexpr Removal removals[] = {
+    {Rule::evicted, when::always, "{peer} has replaced that cluster with {force}"},
+    {Rule::removed, when::is_name_taken, "the members report that another node now has its name"},
+    {Rule::removed, when::has_evidence, "according to the other members"},
+    {Rule::removed, when::always, "according to its own log"},
+};
+
+Explanation removal_template(const Removal& removal, const Situation& situation) {
+  const auto& policy = situation.options.policy;
+  // Only `graftd node` joins freely. `graftd etcd` always exits with 0 after a removal, like etcd.
+  const bool is_failed_start = !situation.view.is_running && policy.joins_freely;
+  return {policy.etcd_log_lines ? "the member has been permanently removed from the cluster"
+                                : "this node was removed from the cluster",
+          "{name} was removed from cluster {cluster} (" + std::string(removal.reason) +
+              "), and is exiting; to rejoin, {replace}; {keep}",
+          is_failed_start ? exit_rejected : 0};
 }
 
-Explanation template_for(const formation::Decision& decision,
-                         const formation::View& view,
-                         const formation::Record& record,
-                         const Options& options) {
-  const Facts facts{
-      .has_evidence = !decision.evidence.node.text.empty(),
-      .lacks_evidence = decision.evidence.node.text.empty(),
-      .is_peer_starting = decision.evidence.is_starting,
-      .can_peer_create = decision.evidence.can_create,
-      .is_name_taken = decision.evidence.configuration.contains(options.id),
-      .has_join_flag = !options.join.empty(),
-      .may_only_join = !options.join.empty() || record.has_seen_cluster,
-      .has_lost_store = options.join.empty() && options.may_create_cluster &&
-                        (record.has_seen_cluster || decision.rule == Rule::not_found),
-      .was_restored = record.lineage.backup_id != 0,
-      .wants_force = options.force_new_cluster && !view.is_running,
-      .has_peer_etcd_data = decision.evidence.etcd.has_value(),
-      .has_same_source = view.etcd && decision.evidence.etcd &&
-                         decision.evidence.etcd->source_id == view.etcd->source_id,
-      .has_etcd_data = view.etcd.has_value(),
-      .has_members = !decision.members.empty(),
-      .has_majority =
-          2 * std::ssize(decision.members) <
-          count_etcd_voters(decision.evidence.etcd ? decision.evidence.etcd : view.etcd),
-      .has_peer_leader = decision.evidence.is_current,
-      .holds_source = record.lineage.backup_id != 0 && view.has_data,
-      .is_convertible = view.etcd && view.etcd->is_convertible,
-      .is_own_address = decision.evidence.endpoint.address == to_string(options.raft_advertised)};
-  const Text* text = std::ranges::find_if(
-      texts, [&](const Text& row) { return row.rule == decision.rule && facts.*row.condition; });
-  if (text == std::end(texts)) {
-    ensure(decision.action() != formation::Action::exit, "a node says why it exits");
-    return {};
-  }
-  if (text->message != removal) {
+Explanation template_for(const Situation& situation) {
+  const auto applies = [&](const auto& row) {
+    return row.rule == situation.decision.rule && row.condition(situation);
+  };
+  if (const Text* text = std::ranges::find_if(texts, applies); text != std::end(texts)) {
     return {std::string(text->message), std::string(text->detail), text->exit_code};
   }
-  const std::string message = options.policy.etcd_log_lines
-                                  ? "the member has been permanently removed from the cluster"
-                                  : std::string(removal);
-  // Only `graftd node` joins freely. `graftd etcd` always exits with 0 after a removal, like etcd.
-  const bool is_failed_start = !view.is_running && options.policy.joins_freely;
-  const int exit_code = is_failed_start ? exit_rejected : 0;
-  return {message,
-          "{name} was removed from cluster {cluster} (" + std::string(text->detail) +
-              "), and is exiting; to rejoin, {replace}; {keep}",
-          exit_code};
+  if (const Removal* row = std::ranges::find_if(removals, applies); row != std::end(removals)) {
+    return removal_template(*row, situation);
+  }
+  ensure(situation.decision.action() != formation::Action::exit, "a node says why it exits");
+  return {};
 }
 
 }  // namespace
@@ -452,7 +466,7 @@ Explanation explain(const formation::Decision& decision,
                     const std::string& errors) {
   const formation::Report& evidence = decision.evidence;
   const std::string& force = options.name_of(Setting::force_new_cluster);
-  Explanation explanation = template_for(decision, view, record, options);
+  Explanation explanation = template_for({decision, evidence, view, record, options});
   const std::string peer_url = options.peer_urls.empty() ? "" : options.peer_urls.front();
   const std::string errors_or_default =
       errors.empty() ? "no address belongs to a running member" : errors;

@@ -180,8 +180,7 @@ class Opener {
           repair(decision.evidence);
           break;
         case Action::restart:
-          ensure(false, "only a running replica is restarted");
-          break;
+          abort_on_invariant_violation("only a running replica is restarted");
         case Action::exit:
           exit(decision, explanation);
       }

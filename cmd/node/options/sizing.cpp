@@ -173,7 +173,7 @@ std::uint64_t loadable_log_bytes(const Options& options) {
 std::string describe_quota(const Options& options) {
   const std::uint64_t memory = memory_quota(options);
   const kv::Cost version = kv::Quota::key_cost(48, kv::large_value_bytes_min, {}) +
-                           kv::Quota::change_cost(48, std::nullopt, false);
+                           kv::Quota::change_cost(48, std::nullopt, /*is_delete=*/false);
   return fmt::format(
       "the quota is {}, and {} ({}) has room for {} of keys and small values, or about {} versions "
       "of Kubernetes objects, beside {} for clients",

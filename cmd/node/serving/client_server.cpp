@@ -372,7 +372,7 @@ void HttpRouter::handle_monitoring(http::Request&& request, http::Responder&& re
                                     "/version; send other requests to the client port"));
   }
   const AuthContextPtr anonymous = make_auth_context(request, auth::RequiredPermission::none);
-  handle_api_request(anonymous, std::move(request), std::move(respond), true);
+  handle_api_request(anonymous, std::move(request), std::move(respond), /*is_monitoring=*/true);
 }
 
 // These documents take a millisecond each and may need no credentials. One at a time, with a turn
@@ -609,7 +609,7 @@ ClientServer::ClientServer(asio::io_context& loop,
   auth_service_.set_change_callback([this] {
     for (const auto& worker : workers_) {
       worker->mailbox.post(
-          [&authorizer = worker->router->authorizer()] { authorizer.reauthorize_streams(); });
+          [&authorizer = worker->router->authorizer()] { authorizer.streams().reauthorize(); });
     }
   });
   server_pool_.set_authenticator([this](asio::io_context& worker_loop) {

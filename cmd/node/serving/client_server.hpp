@@ -2,7 +2,7 @@
 
 #include "cmd/node/monitoring/request_stats.hpp"
 #include "cmd/node/options/options.hpp"
-#include "core/replica/base/effects.hpp"
+#include "core/replica/base/client_response.hpp"
 #include "net/auth/auth_context.hpp"
 #include "net/etcd/service_context.hpp"
 #include "net/grpc/call_stats.hpp"

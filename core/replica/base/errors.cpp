@@ -61,8 +61,7 @@ kv::Error command_error(kv::TxnError error, const kv::StateMachine& store) {
               "this user holds its share of the cluster's leases; nothing was written: revoke "
               "unused leases, or attach several keys to one lease"};
     case kv::TxnError::forbidden:
-      return {kv::ErrorCode::forbidden,
-              "the lease has keys that this user has no permission for; use a lease of your own"};
+      return kv::forbidden_lease_error();
     case kv::TxnError::quota_exceeded:
       return {kv::ErrorCode::quota_exceeded,
               "the store has reached its quota (NOSPACE alarm); nothing was written: " +

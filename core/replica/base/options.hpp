@@ -1,7 +1,7 @@
 #pragma once
 
 #include "core/base/types.hpp"
-#include "core/event/event.hpp"
+#include "core/event/process_events.hpp"
 #include "core/raft/options.hpp"
 
 #include <cstdint>

@@ -26,6 +26,12 @@ constexpr std::string_view too_many_learners = "too many learner members in clus
 constexpr std::string_view unhealthy = "unhealthy cluster";
 constexpr std::string_view not_enough_started =
     "re-configuration failed due to not enough started members";
+
+// Returns true if `error` is the one that is named by one of these constants. They are its code:
+// etcd's clients identify these errors by nothing else, and members forward them in that form.
+inline bool is(const kv::Error& error, std::string_view code) {
+  return error.message.substr(0, error.message.find(':')) == code;
+}
 }  // namespace member_errors
 
 // The leader's view of each started member, including itself.

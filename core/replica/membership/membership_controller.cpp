@@ -195,7 +195,7 @@ void MembershipController::advance_member_change(StepContext& ctx,
   const auto result = apply_member_change(current, change, health, options_);
   if (const auto* error = std::get_if<kv::Error>(&result);
       change.waits_until_voter && error != nullptr &&
-      error->message == member_errors::not_in_sync) {
+      member_errors::is(*error, member_errors::not_in_sync)) {
     return;
   }
   const auto* changed = std::get_if<Configuration>(&result);

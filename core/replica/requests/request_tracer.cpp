@@ -124,8 +124,9 @@ void RequestTracer::trace_txn(event::Context& ctx,
     const kv::History& history = store.history();
     traced.keys_changed = history.size() - history.index_of(response.revision);
     const std::optional<kv::WatchBatch> part =
-        store.watch_events_part({}, response.revision, false, 0);
-    const kv::WatchBatch changes = part ? *part : store.watch_events({}, response.revision, false);
+        store.watch_events_part({}, response.revision, /*prev_kv=*/false, 0);
+    const kv::WatchBatch changes =
+        part ? *part : store.watch_events({}, response.revision, /*prev_kv=*/false);
     for (const kv::WatchEvent& event : traced_events(changes.events)) {
       traced.keys.push_back(to_written_key(event));
     }

@@ -2,6 +2,7 @@
 
 #include "core/base/random.hpp"
 #include "core/hash/digest.hpp"
+#include "core/integrity/monitor.hpp"
 #include "core/kv/snapshot_reader.hpp"
 #include "core/raft/raft.hpp"
 #include "core/replica/base/applied_state.hpp"

@@ -22,7 +22,8 @@ std::uint64_t estimate_memory(const ChunkPayload& chunk) {
   }
   for (const kv::KeyVersion& change : chunk.changes) {
     const kv::KeyMetadata& metadata = change.versioned.metadata;
-    cost = cost + kv::Quota::change_cost(change.key.size(), change.versioned.value.size(), false);
+    cost = cost + kv::Quota::change_cost(
+                      change.key.size(), change.versioned.value.size(), /*is_delete=*/false);
     if (metadata.version == 1) {
       cost = cost + kv::Quota::key_cost(change.key.size(), 0, metadata.lease);
     }

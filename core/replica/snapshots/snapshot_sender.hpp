@@ -1,5 +1,6 @@
 #pragma once
 
+#include "core/integrity/monitor.hpp"
 #include "core/kv/snapshot_reader.hpp"
 #include "core/raft/raft.hpp"
 #include "core/replica/base/applied_state.hpp"

@@ -103,11 +103,18 @@ TEST_CASE("watchdog keep-alives are sent only if WATCHDOG_PID is this process") 
 }
 
 TEST_CASE("a missing or invalid notification socket is ignored") {
-  for (const char* name : {"", "x", "/nowhere/socket", "@nobody-listens-here"}) {
-    SystemdNotifier notifier(make_environment({{"NOTIFY_SOCKET", name}}));
+  const std::string name = "graftd-ignored-" + std::to_string(::getpid());
+  const FakeSystemd systemd("@" + name);
+  for (const std::string& wrong :
+       {std::string(), name, "/" + name, "@" + name + "x", "@" + name + std::string(200, 'x')}) {
+    SystemdNotifier notifier(make_environment({{"NOTIFY_SOCKET", wrong}}));
     notifier.notify_ready();
     notifier.on_tick(follower_status("node1"));
-    notifier.notify_stopping();
   }
+  SystemdNotifier(make_environment({{"NOTIFY_SOCKET", "@" + name}})).notify_stopping();
+  CHECK(systemd.receive() == "STOPPING=1\nSTATUS=shutting down");
+}
+
+TEST_CASE("the status line says when there is no leader") {
   CHECK(format_status(kv::StatusResponse{}) == "no leader in term 0");
 }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "core/integrity/monitor.hpp"
 #include "core/replica/base/options.hpp"
 #include "core/replica/requests/request_tracer.hpp"
 #include "core/replica/writes/proposer.hpp"

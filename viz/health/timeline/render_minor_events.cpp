@@ -114,7 +114,7 @@ std::optional<MinorEvent> describe_minor_event(const Observation& observation,
                       format_text("{} of {} {} missing.",
                                   {plain(capitalize(format_count(count, "event", "events"))),
                                    member,
-                                   plain(form_of_be(count, true))})};
+                                   plain(form_of_be(count, /*is_present=*/true))})};
   }
   return std::nullopt;
 }

@@ -8,14 +8,24 @@
 
 #include <boost/json.hpp>
 
-#include <cstdlib>
+#include <charconv>
 #include <filesystem>
 
 namespace graftd::viz::archive {
 namespace {
 
-Revision revision_parameter(const http::Request& request, std::string_view name) {
-  return {std::strtoull(request.query_value(name).value_or("").c_str(), nullptr, 10)};
+// Returns 0, which means the latest revision, if the parameter is missing or empty. Returns nullopt
+// if it is not a number.
+std::optional<Revision> revision_parameter(const http::Request& request, std::string_view name) {
+  const std::string text = request.query_value(name).value_or("");
+  Revision revision;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), revision.value);
+  const bool is_number = error == std::errc() && end == text.data() + text.size();
+  return text.empty() || is_number ? std::optional(revision) : std::nullopt;
+}
+
+http::Response bad_revision() {
+  return http::bad_request("the revision must be a whole number, such as 42");
 }
 
 // A backup never grows, and opening it reads all of it.
@@ -38,7 +48,11 @@ http::Response report_health(const std::string& path) {
 http::Response Console::open(const http::Request& request) {
   When at;
   if (request.query_value("revision")) {
-    at.revision = revision_parameter(request, "revision");
+    const std::optional<Revision> revision = revision_parameter(request, "revision");
+    if (!revision) {
+      return bad_revision();
+    }
+    at.revision = *revision;
   } else if (const std::optional<std::string> time = request.query_value("time")) {
     const std::optional<std::int64_t> time_ns = parse_timestamp(*time);
     if (!time_ns) {
@@ -71,7 +85,11 @@ http::Response Console::answer(const http::Request& request) {
     if (request.path == "/vizor/archive/health") {
       return report_health(path_);
     }
-    const When at{.revision = revision_parameter(request, "at_revision"),
+    const std::optional<Revision> revision = revision_parameter(request, "at_revision");
+    if (!revision) {
+      return bad_revision();
+    }
+    const When at{.revision = *revision,
                   .generation = request.query_value("at_generation").value_or("")};
     if (!reader_ || reader_->moment().revision != at.revision ||
         reader_->moment().base->generation != at.generation) {
@@ -80,8 +98,10 @@ http::Response Console::answer(const http::Request& request) {
       reader_ = std::move(reader);
     }
     return reader_->answer(request);
-  } catch (const std::exception& error) {
+  } catch (const store::archive::ArchiveError& error) {
     return http::json_error(404, "not_in_archive", error.what());
+  } catch (const std::exception& error) {
+    return http::json_error(500, "archive_unreadable", error.what());
   }
 }
 

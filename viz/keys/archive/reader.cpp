@@ -104,7 +104,10 @@ const store::archive::State& Reader::state(const kv::KeyRange& range) {
     state_range_.reset();
     state_.clear();
     state_ = read_state(
-        archive_, moment(), [&](std::string_view key) { return range.contains(key); }, true);
+        archive_,
+        moment(),
+        [&](std::string_view key) { return range.contains(key); },
+        /*with_deleted=*/true);
     state_range_ = range;
   }
   return state_;
@@ -339,7 +342,7 @@ http::Response Reader::history(const http::Request& request) {
                                 .deleted = version.is_delete(),
                                 .stamp = stamp},
                                version.value_bytes,
-                               true);
+                               /*with_author=*/true);
     if (versions[2 * i] != nullptr) {
       body += ',';
       rest::append_bytes_field(body, "value", values[2 * i]);

@@ -120,7 +120,7 @@ void HealthTracker::add_probe(health::MemberReport report, std::int64_t now_us) 
 void HealthTracker::tick(std::int64_t now_us) {
   if (has_reports()) {
     const std::int64_t timeline_us = latest_.timeline_us + (now_us - latest_.observed_us);
-    record({timeline_us, moments_.back()->mark.evidence}, now_us, false);
+    record({timeline_us, moments_.back()->mark.evidence}, now_us, /*is_fault=*/false);
   }
 }
 

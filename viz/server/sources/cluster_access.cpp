@@ -74,7 +74,7 @@ std::vector<HostPort> ClusterAccess::addresses(bool has_credentials) const {
 
 etcdclient::Options ClusterAccess::etcd_options(const Caller& caller) const {
   etcdclient::Options options{
-      .endpoints = addresses(true),
+      .endpoints = addresses(/*has_credentials=*/true),
       .certificates = caller.is_vizor ? options_.own.certificates : options_.trusted_cas,
       .token = caller.token,
       .password = options_.password};
@@ -172,8 +172,10 @@ ClusterAccess::Result ClusterAccess::call(const HostPort& address,
   const auto login_timeout = std::chrono::ceil<std::chrono::milliseconds>(
       std::min(timeout * 9 / 10, default_request_timeout));
   const std::string target = fmt::format("/v1/login?timeout={}ms", login_timeout.count());
-  Result login = send(
-      address, {.method = "POST", .target = target, .body = serialize(credentials)}, true, timeout);
+  Result login = send(address,
+                      {.method = "POST", .target = target, .body = serialize(credentials)},
+                      /*is_vizor=*/true,
+                      timeout);
   // Status 409 means that authentication is disabled.
   if (!login || (login->status != 200 && login->status != 201 && login->status != 409)) {
     return login;

@@ -99,8 +99,8 @@ export async function call(method, path, query = {}, body = "", node = "") {
   const parameters = Object.entries({ ...query, at_generation: generation, at_revision: revision })
     .filter(([, value]) => value !== undefined)
     .map(([name, value]) => `${name}=${encodeBytes(String(value))}`);
-  const query = parameters.length > 0 ? `?${parameters.join("&")}` : "";
-  const target = `${path.startsWith("/") ? "" : "/v1/"}${path}${query}`;
+  const search = parameters.length > 0 ? `?${parameters.join("&")}` : "";
+  const target = `${path.startsWith("/") ? "" : "/v1/"}${path}${search}`;
   const token = method === "POST" && path === "login" ? "" : session.token;
   const response = await postJson("api/store", { method, target, body, token, node }).catch(() => {
     throw new ApiError(

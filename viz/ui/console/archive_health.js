@@ -27,10 +27,12 @@ function verdictOf(report) {
   return { level: "ok", name: "an archive" };
 }
 
+const ARCHIVE_ERRORS = ["not_in_archive", "archive_unreadable"];
+
 /** @returns {Promise<Report|null>} Null if vizor does not respond, or refuses this viewer. */
 function readReport() {
   return call("GET", "/vizor/archive/health").catch((error) => {
-    if (!(error instanceof ApiError) || error.code !== "not_in_archive") return null;
+    if (!(error instanceof ApiError) || !ARCHIVE_ERRORS.includes(error.code)) return null;
     return { problems: [error.message], warnings: [], is_stale: false, is_restorable: false };
   });
 }
