@@ -4,7 +4,7 @@
   scripts/test.sh                  the short tier: unit tests, scenarios, some seeds and end-to-end tests, the tutorial
   scripts/test.sh extended         the other seeds and end-to-end tests, the web UI, the documentation and lint
   scripts/test.sh short extended   the CI tests
-  scripts/test.sh GROUP            sanitizers, compatibility, packaging or simulation; each is for a nightly run
+  scripts/test.sh GROUP            a nightly group: analysis, sanitizers, simulation, stress, compatibility or packaging
   scripts/test.sh unit lint        only these suites
 
 The last line is "N passed, N failed, N skipped" and counts test cases. The exit code is 1 if a test
@@ -30,7 +30,18 @@ from xml.etree import ElementTree
 
 REPOSITORY = pathlib.Path(__file__).resolve().parent.parent
 LOGS = REPOSITORY / "build" / "test-logs"
-TIERS = ("short", "extended", "sanitizers", "compatibility", "packaging", "simulation")
+GROUPS = {  # The two tiers run on every change, and the others but the last every night.
+    "short": "a quick test of every part",
+    "extended": "the rest of what every change must pass",
+    "analysis": "what compilers and analyzers find without running the code",
+    "sanitizers": "memory errors, undefined behavior and data races",
+    "simulation": "the core on simulated disks and networks",
+    "stress": "real processes under attacks, repeated failures and load",
+    "compatibility": "other programs, and the previous release",
+    "packaging": "what is shipped, installed as its users do",
+    "manual": "long runs, which start only by the suite's name",
+}
+TIERS = tuple(name for name in GROUPS if name != "manual")
 EXIT_SKIPPED = 77  # Automake's convention: the job cannot run on this machine
 POOL_SIZE = len(os.sched_getaffinity(0)) + 1  # the end-to-end tests wait for most of their time
 NO_ALARMS = {"GRAFTD_NO_ALARMS": "1"}
@@ -66,7 +77,7 @@ class Suite:
     """A named group of jobs, with the packages and build targets that the jobs need."""
 
     name: str
-    tier: str  # one of TIERS, or "manual"
+    tier: str  # one of GROUPS
     description: str
     jobs: typing.Callable  # takes the build directory and returns a list of Job
     packages: tuple = ()  # groups of scripts/install-deps.sh
@@ -143,6 +154,7 @@ def lint_jobs(build):
     scripts = ("lint", "lint_test", "check-reliability", "check-reliability_test")
     return [*(Job(name, [f"scripts/dev/{name}.sh"], exclusive=False) for name in scripts),
             pytest_job("docs_links_and_flags", PAGES, "-k", "not test_commands", exclusive=False),
+            pytest_job("docs_code_names", "test/system/docs/code_names_test.py", exclusive=False),
             pytest_job("remedies_table", "test/system/remedies/table_test.py", exclusive=False),
             Job("pytest_collection", ["scripts/dev/pytest.sh", "--collect-only", "-qq", "test"], exclusive=False),
             *ctest_jobs("lint")(build)]
@@ -194,6 +206,7 @@ UNIT_TESTS = ("graftd_unit_tests",)
 SIMULATORS = ("graftd_sim", "graftd_timeline_sim")
 E2E_PROGRAMS = ("graftd", "graftd_sim", "graftd_modelcheck")
 SUITES = [
+    # The two tiers share one pool, so their longest jobs come first.
     Suite("e2e", "extended", "the other end-to-end tests, and the short ones without I/O threads", e2e_jobs,
           ("e2e",), targets=E2E_PROGRAMS),
     Suite("ui", "extended", "the web UI in a browser", ui_jobs, ("e2e",), targets=E2E_PROGRAMS),
@@ -216,14 +229,38 @@ SUITES = [
           pytest_suite("run_test", "test/run_test.py", "test/conftest_test.py", exclusive=False), targets=()),
     Suite("lint", "extended", "formatting, layering, and links and flags in the documentation",
           in_background(lint_jobs), ("lint",)),
-    Suite("static", "packaging", "ShellCheck on the shell scripts and flake8 on the Python code", static_jobs,
+    Suite("static", "extended", "ShellCheck on the shell scripts and flake8 on the Python code", static_jobs,
           ("static",), targets=()),
-    Suite("no-threads", "simulation", "all end-to-end tests without I/O threads",
-          pytest_suite("no-threads", "test/system/e2e", WORKERS, environment=NO_THREADS), ("e2e",),
-          targets=E2E_PROGRAMS),
+
+    Suite("clang-tidy", "analysis", "clang's warnings, clang-tidy and the static analyzer",
+          command("clang-tidy", "scripts/dev/clang-tidy.sh"), ("clang",), targets=()),
+    Suite("dev", "analysis", "the preset dev builds, so every file includes what it uses",
+          command("dev", "build/dev/graftd", "version"), preset="dev", targets=("all",)),
+
+    Suite("fuzz", "sanitizers", "libFuzzer on every parser of external input",
+          command("fuzz", "scripts/dev/fuzz.sh", "--seconds", "60"), ("clang",), targets=()),
+    Suite("asan", "sanitizers", "AddressSanitizer and UndefinedBehaviorSanitizer",
+          command("asan", "scripts/dev/sanitize.sh", "address", timeout_s=7200), ("clang",), targets=()),
+    Suite("tsan", "sanitizers", "ThreadSanitizer",
+          command("tsan", "scripts/dev/sanitize.sh", "thread", timeout_s=7200), ("clang", "e2e"), targets=()),
+
     Suite("sim-full", "simulation", "up to 14,600 simulator seeds", ctest_jobs("sim-full"), targets=SIMULATORS),
     Suite("mutants", "simulation", "injected bugs that the scenarios or the simulator must catch",
           ctest_jobs("mutants"), preset="mutants", targets=("graftd_sim", "graftd_scenarios", "scenarios_test")),
+
+    Suite("no-threads", "stress", "all end-to-end tests without I/O threads",
+          pytest_suite("no-threads", "test/system/e2e", WORKERS, environment=NO_THREADS), ("e2e",),
+          targets=E2E_PROGRAMS),
+    Suite("restarts", "stress", "1,000 restarts with random data, and clients that call as soon as a port opens",
+          pytest_suite("restarts", "test/system/e2e/replication/restart_test.py", WORKERS,
+                       environment={"GRAFTD_RESTARTS": "1000", **NO_ALARMS}), ("e2e",)),
+    Suite("remedies", "stress", "follows every message that advises to force, move, delete, restore or replace",
+          pytest_suite("remedies", "test/system/remedies/remedies_test.py", "--numprocesses=8"), ("e2e",)),
+    Suite("hostile", "stress", "attacks on three nodes, and the most expensive request for every method",
+          hostile_jobs, ("e2e",)),
+    Suite("timings", "stress", "vizor and its web UI under a million events", timing_jobs, ("e2e",),
+          targets=E2E_PROGRAMS),
+
     Suite("upgrade", "compatibility", "a rolling upgrade from the commit in test/previous-release.txt",
           pytest_suite("upgrade", "test/system/e2e", WORKERS, "-k", "upgrade", environment=NO_ALARMS,
                        program="scripts/dev/with-previous-release.sh scripts/dev/pytest.sh"), ("e2e",)),
@@ -234,25 +271,10 @@ SUITES = [
           pytest_suite("call-lifecycle", "test/system/compat/call_lifecycle_test.py", timeout_s=900), ("e2e",)),
     Suite("service", "compatibility", "every service state on every surface, and with etcd's Go client",
           pytest_suite("service", "test/system/compat/service_test.py", WORKERS, timeout_s=900), ("e2e", "programs")),
-    Suite("restarts", "simulation", "1,000 restarts with random data, and clients that call as soon as a port opens",
-          pytest_suite("restarts", "test/system/e2e/replication/restart_test.py", WORKERS,
-                       environment={"GRAFTD_RESTARTS": "1000", **NO_ALARMS}), ("e2e",)),
-    Suite("remedies", "simulation", "follows every message that advises to force, move, delete, restore or replace",
-          pytest_suite("remedies", "test/system/remedies/remedies_test.py", "--numprocesses=8"), ("e2e",)),
-    Suite("hostile", "simulation", "attacks on three nodes, and the most expensive request for every method",
-          hostile_jobs, ("e2e",)),
-    Suite("timings", "simulation", "vizor and its web UI under a million events", timing_jobs, ("e2e",),
-          targets=E2E_PROGRAMS),
     Suite("kubernetes", "compatibility", "kube-apiserver on graftd (needs kube-apiserver or micromamba)",
           compat_jobs("kubernetes", "test/system/compat/kubernetes_test.py"), ("e2e",)),
     Suite("archive-k8s", "compatibility", "an archive of Kubernetes on etcd: undo, and a restore from S3",
           compat_jobs("archive-k8s", "test/system/compat/archive_kubernetes_test.py"), ("e2e", "programs")),
-    Suite("helm", "packaging", "the Helm chart: lint, a dry run, and its network policies",
-          compat_jobs("helm", "test/system/compat/helm_test.py"), ("e2e", "manifests")),
-    Suite("kubelet", "packaging", "the Helm chart and kubeadm under three real kubelets (needs root)",
-          pytest_suite("kubelet", "test/deployment/kubelet", *STEPS, program="test/system/compat/with-tools.sh",
-                       timeout_s=3600),
-          ("e2e", "manifests", "machines")),
     Suite("patroni", "compatibility", "Patroni on graftd",
           compat_jobs("patroni", "test/system/compat/patroni_test.py"), ("programs",)),
     Suite("libraries", "compatibility", "etcd client libraries for Python and Node.js",
@@ -264,6 +286,13 @@ SUITES = [
     Suite("prometheus", "compatibility", "promtool accepts the metrics, the alerts and the dashboard",
           pytest_suite("prometheus", "test/system/e2e/monitoring/metrics_test.py", WORKERS,
                        environment={"GRAFTD_PROMTOOL": "promtool"}), ("e2e", "programs")),
+
+    Suite("helm", "packaging", "the Helm chart: lint, a dry run, and its network policies",
+          compat_jobs("helm", "test/system/compat/helm_test.py"), ("e2e", "manifests")),
+    Suite("kubelet", "packaging", "the Helm chart and kubeadm under three real kubelets (needs root)",
+          pytest_suite("kubelet", "test/deployment/kubelet", *STEPS, program="test/system/compat/with-tools.sh",
+                       timeout_s=3600),
+          ("e2e", "manifests", "machines")),
     Suite("course-file", "packaging", "graftd-lessons.html equals vizor's lessons, in Chromium, Firefox and WebKit",
           command("course-file", "test/system/ui/file/run.sh"), ("e2e", "browsers")),
     Suite("site", "packaging", "the documentation site builds, and its search finds the right pages",
@@ -287,16 +316,7 @@ SUITES = [
           ("machines",), targets=()),
     Suite("vm", "packaging", "tc and nft faults in a real kernel under qemu",
           command("vm", "test/deployment/vm/run.sh"), ("machines",)),
-    Suite("fuzz", "sanitizers", "libFuzzer on every parser of external input",
-          command("fuzz", "scripts/dev/fuzz.sh", "--seconds", "60"), ("clang",), targets=()),
-    Suite("asan", "sanitizers", "AddressSanitizer and UndefinedBehaviorSanitizer",
-          command("asan", "scripts/dev/sanitize.sh", "address", timeout_s=7200), ("clang",), targets=()),
-    Suite("tsan", "sanitizers", "ThreadSanitizer",
-          command("tsan", "scripts/dev/sanitize.sh", "thread", timeout_s=7200), ("clang", "e2e"), targets=()),
-    Suite("clang-tidy", "packaging", "clang's warnings, clang-tidy and the static analyzer",
-          command("clang-tidy", "scripts/dev/clang-tidy.sh"), ("clang",), targets=()),
-    Suite("dev", "packaging", "the preset dev builds, so every file includes what it uses",
-          command("dev", "build/dev/graftd", "version"), preset="dev", targets=("all",)),
+
     Suite("sim-long", "manual", "91,000 more simulator seeds (hours)", ctest_jobs("sim-long"),
           targets=SIMULATORS),
     Suite("large-store", "manual", "3 GiB on three nodes through faults and a restore, and 8 GiB on one node",
@@ -509,7 +529,7 @@ def summary(results):
 
 def report_omitted(suites):
     print("\nNot run (scripts/test.sh --list describes each suite):")
-    for tier in (*TIERS, "manual"):
+    for tier in GROUPS:
         if omitted := [suite.name for suite in SUITES if suite.tier == tier and suite not in suites]:
             print(f"  scripts/test.sh {tier if tier in TIERS else 'SUITE':15}{', '.join(omitted)}")
 
@@ -527,6 +547,15 @@ def report(suites, results, begin):
     print(summary(results))
 
 
+def list_suites():
+    for group, subject in GROUPS.items():
+        print(f"{group}: {subject}")
+        for suite in SUITES:
+            if suite.tier == group:
+                print(f"  {suite.name:16}{suite.description}")
+        print()
+
+
 def choose_suites(parser, options):
     known = [*TIERS, *(suite.name for suite in SUITES)]
     for name in options.suites:
@@ -539,14 +568,13 @@ def choose_suites(parser, options):
 def main():
     parser = argparse.ArgumentParser(prog="scripts/test.sh", description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--list", action="store_true", help="list the suites with their tiers or groups")
+    parser.add_argument("--list", action="store_true", help="list the suites by tier and group")
     parser.add_argument("--preset", choices=("release", "dev"), default="release",
                         help="the CMake preset to build and test (default: release)")
     parser.add_argument("suites", nargs="*", metavar="SUITE", help="a tier, a group, or a suite from --list")
     options = parser.parse_args()
     if options.list:
-        for suite in SUITES:
-            print(f"{suite.name:15}{suite.tier:15}{suite.description}")
+        list_suites()
         return 0
     suites = choose_suites(parser, options)
     begin = time.monotonic()

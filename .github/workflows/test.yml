@@ -1,4 +1,4 @@
-# Runs both tiers on every change, the short one also on Arm, and the four groups every night (docs/internals/testing.md).
+# Runs both tiers and the dev build on every change, the short tier also on Arm, and the groups every night (docs/internals/testing.md).
 name: test
 
 on:
@@ -21,7 +21,7 @@ jobs:
         runner: [ubuntu-24.04]
         group: >-
           ${{ fromJSON((github.event_name == 'push' || github.event_name == 'pull_request')
-          && '[""]' || '["sanitizers", "compatibility", "packaging", "simulation"]') }}
+          && '["", "dev"]' || '["analysis", "sanitizers", "simulation", "stress", "compatibility", "packaging"]') }}
         include:
           - debian: "13"
             runner: ubuntu-24.04

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the tests of the web UI: type check, unit tests and browser tests. Requires Debian's nodejs, npm
+# Runs the tests of the web UI: Prettier, type check, unit tests and browser tests. Requires Debian's nodejs, npm
 # and chromium.
 # Usage: run.sh [--install | NAME...]
 #   --install   only install the test tools
@@ -30,6 +30,9 @@ exec 9<&-
 
 # Unlike the default for files, the spec reporter repeats the failures at the end of the output.
 if [ $# -eq 0 ]; then
+  echo "ui: checking the formatting; scripts/dev/prettier.sh corrects it"
+  "$root/scripts/dev/prettier.sh" --check
+
   echo "ui: checking types"
   node node_modules/typescript/bin/tsc -p .
 
