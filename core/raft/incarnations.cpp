@@ -94,9 +94,9 @@ void Raft::on_own_rollback(StepContext& ctx, const NodeId& reporter) {
       ctx,
       error_log_line("data directory is an older copy; not voting until readmitted as a learner",
                      {{"reported_by", reporter.text}}));
-  if (is_leader()) {
-    become_follower(ctx, Reason::rolled_back);
-  }
+  // A campaign ends too. Its requests may have waited for this very connection, and the voters
+  // cannot tell that the candidate's log has lost entries.
+  become_follower(ctx, Reason::rolled_back);
 }
 
 // A copy that was taken after the follower's latest start has a complete history of incarnations.
