@@ -27,8 +27,9 @@ def make_notices(version, emscripten):
     for name, path in (("Emscripten", "LICENSE"), ("musl", "system/lib/libc/musl/COPYRIGHT"),
                        ("libc++, libc++abi and compiler-rt", "system/lib/libcxx/LICENSE.TXT")):
         texts.append(f"{name}\n\n{read(emscripten / path)}")
-    return "\n".join([f"This is the course of graftd {version}. graftd is Copyright its authors, and its source code states "
-                      "no license.\ngraftd-lessons.html contains these libraries, each under its own license.\n", *texts])
+    heading = (f"This is the course of graftd {version}. graftd is Copyright its authors, and its source code states "
+               "no license.\ngraftd-lessons.html contains these libraries, each under its own license.\n")
+    return "\n".join([heading, *texts])
 
 
 def make_payload():

@@ -2,6 +2,7 @@
 
 #include "core/raft/raft.hpp"
 #include "core/replica/base/applied_state.hpp"
+#include "core/replica/base/effects.hpp"
 
 #include <cstddef>
 #include <optional>

@@ -10,8 +10,9 @@ import unittest
 from harness import Vizor, request, run_graftd, wait_until
 
 ELECTED = "cluster S1 S2 S3\ntimeout S1\nstabilize\n"
-IDS_OF_0_2_0 = set("election split-vote election-restriction pre-vote write figure-7 figure-8-overwritten figure-8-committed "
-                   "cut-off-leader timeout-overwritten timeout-committed snapshot membership free-play".split())
+IDS_OF_0_2_0 = set("election split-vote election-restriction pre-vote write figure-7 figure-8-overwritten "
+                   "figure-8-committed cut-off-leader timeout-overwritten timeout-committed snapshot membership "
+                   "free-play".split())
 ENDLESS = ELECTED + "wait S2 1000000000000\n"
 
 
@@ -103,7 +104,8 @@ class Lessons(unittest.TestCase):
             self.assertEqual([each.result().status for each in replays], [422] * 4)
 
     def test_an_abandoned_replay_ends_with_its_request(self):
-        post = f"POST /api/lessons/replay HTTP/1.1\r\nHost: localhost\r\nContent-Length: {len(ENDLESS)}\r\n\r\n{ENDLESS}"
+        post = ("POST /api/lessons/replay HTTP/1.1\r\nHost: localhost\r\n"
+                f"Content-Length: {len(ENDLESS)}\r\n\r\n{ENDLESS}")
         with Vizor(self.directory, "lessons") as vizor:
             with contextlib.ExitStack() as stack:
                 for _ in range(12):

@@ -581,6 +581,12 @@ test(
     await press(page, "Go");
     await see(page, /does not have/);
     assert.doesNotMatch(await page.innerText("#console"), /pods/);
+
+    const headers = { "X-Graftd-Startup-Token": (await vizor.link()).split("=").at(-1) };
+    for (const target of ["/vizor/archive?revision=5x", "/v1/kv?at_revision=-1"]) {
+      const response = await storeRequest(vizor.url, { method: "GET", target }, headers);
+      assert.match(response, /^400.*whole number/);
+    }
   },
 );
 
