@@ -3,6 +3,7 @@
 #include "cmd/cli/logging/log.hpp"
 #include "cmd/cli/parsing/flag_values.hpp"
 #include "cmd/cli/system/subprocess.hpp"
+#include "cmd/cli/system/system_info.hpp"
 #include "cmd/cli/terminal/quoting.hpp"
 #include "cmd/demo/demo.hpp"
 #include "cmd/subcommands.hpp"
