@@ -142,7 +142,8 @@ endif()
 
 # Mutation tests: every mutant in test/simulation/mutants must be caught by a scenario or by the simulator.
 if(GRAFTD_MUTANTS)
-  set(libraries $<TARGET_FILE:graftd_sim_storage> $<TARGET_FILE:graftd_sim_checked> $<TARGET_FILE:graftd_sim_search>)
+  set(libraries $<TARGET_FILE:graftd_sim_storage> $<TARGET_FILE:graftd_sim_checked> $<TARGET_FILE:graftd_sim_search>
+                $<TARGET_FILE:graftd_messages>)
   foreach(unit state_machine raft replica formation files storage backups formats checks lessons)
     list(APPEND libraries $<TARGET_FILE:graftd_unit_${unit}>)
   endforeach()
@@ -151,7 +152,7 @@ if(GRAFTD_MUTANTS)
     COMMAND
       ${CMAKE_CURRENT_SOURCE_DIR}/simulation/mutants/run.sh ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_BINARY_DIR}/mutants
       ${CMAKE_CXX_COMPILER} "$<JOIN:$<TARGET_OBJECTS:graftd_scenarios>,:>"
-      "$<JOIN:$<TARGET_OBJECTS:graftd_sim>,:>" "${linker}:-Wl,--start-group:$<JOIN:${libraries},:>:-Wl,--end-group:-lfmt:-lboost_json:-lsqlite3:-lcrypto:-lcrypt:-lz")
+      "$<JOIN:$<TARGET_OBJECTS:graftd_sim>,:>" "${linker}:-Wl,--start-group:$<JOIN:${libraries},:>:-Wl,--end-group:-lfmt:-lboost_json:-lsqlite3:-lcrypto:-lcrypt:-lprotobuf:-lz")
   set(tests "$<JOIN:$<TARGET_OBJECTS:scenarios_test>,:>:$<TARGET_OBJECTS:graftd_test_main>")
   # The simulator is not run on mutants that a scenario has already caught.
   set_tests_properties(mutants PROPERTIES LABELS mutants PROCESSORS 2 TIMEOUT 3600
