@@ -24,7 +24,7 @@ enum class RoleChangeReason : std::uint8_t {
   removed,       // The leader's own removal is committed.
   disk_stalled,  // The leader's disk hangs, and a quorum of the other voters is faster.
   disk_full,
-  rolled_back,  // The leader has learned that its data directory is an older copy.
+  rolled_back,  // This server has learned that its data directory is an older copy.
 };
 
 // Why a server has rejected a request for a vote or a pre-vote.

@@ -29,8 +29,8 @@
 // What a client may add depends on how full the memory is:
 //
 //   what                          until                         and then
-//   a watch, or many streams      lasting memory reaches 77%   it is refused
-//   a connection                  lasting memory reaches 82%   it replaces an idle one, or fails
+//   a watch, or many streams      lasting memory reaches 77%    it is refused
+//   a connection                  lasting memory reaches 82%    it replaces an idle one, or fails
 //   a large message               all memory reaches 82%        it waits for its turn
 //   input that has to wait        all memory reaches 85%        the call is refused
 //   a small call                  all memory reaches 90%        the call is refused

@@ -80,7 +80,8 @@ struct SourceCheck::Lookup : std::enable_shared_from_this<Lookup> {
       return;
     }
     boost::asio::post(*loop, [self = shared_from_this(), matches] {
-      if (const auto notify = std::exchange(self->done, nullptr)) {
+      const auto notify = std::exchange(self->done, nullptr);
+      if (notify) {
         notify(matches);
       }
     });

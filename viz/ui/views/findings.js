@@ -54,7 +54,7 @@ function describePeriod({ from, to, since, ongoing }, clock) {
 }
 
 /**
- * Returns when a finding has ended. One that goes on or is from a recording counts as the newest.
+ * Returns when a finding has ended. An ongoing or recorded finding counts as the newest.
  * @param {Finding} finding
  * @param {boolean} isLive
  */
