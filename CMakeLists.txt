@@ -21,11 +21,16 @@ set(GRAFTD_SANITIZE "" CACHE STRING "The sanitizer to build with: address, threa
 
 find_program(CCACHE_PROGRAM ccache)
 if(CCACHE_PROGRAM)
-  # The sloppiness setting lets ccache cache translation units that use precompiled headers. The other
-  # two make paths relative, so that all clones of the repository share one cache.
-  set(CMAKE_CXX_COMPILER_LAUNCHER
-      ${CMAKE_COMMAND} -E env CCACHE_SLOPPINESS=pch_defines,time_macros
-      CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1 ${CCACHE_PROGRAM})
+  # The sloppiness setting lets ccache cache translation units that use precompiled headers.
+  set(ccache_settings CCACHE_SLOPPINESS=pch_defines,time_macros)
+  # With relative paths, all clones of the repository share one cache.
+  list(APPEND ccache_settings CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1)
+  if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+    # ccache does not recognize a script named c++ as GCC. For any other compiler, it reuses a
+    # precompiled header only if the files have the same times, which is never so in another clone.
+    list(APPEND ccache_settings CCACHE_COMPILERTYPE=gcc)
+  endif()
+  set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env ${ccache_settings} ${CCACHE_PROGRAM})
 endif()
 
 include(cmake/jobs.cmake)

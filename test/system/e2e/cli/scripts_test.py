@@ -1,4 +1,4 @@
-"""Tests what the README's scripts do on systems on which they cannot work, and in a clone for Windows."""
+"""Tests what the README's scripts do on systems on which they cannot work, and in other clones."""
 
 import os
 import shutil
@@ -78,3 +78,22 @@ def test_a_clone_for_windows_has_the_same_bytes(tmp_path):
         return tmp_path / name
 
     subprocess.run(["diff", "-qr", check_out("linux", "false"), check_out("windows", "true")], check=True)
+
+
+def test_a_second_clone_takes_the_precompiled_header_from_ccache(tmp_path):
+    """Nearly every object depends on that header. The compiler is a script, as after install-toolchain.sh."""
+    compiler = tmp_path / "c++"
+    compiler.write_text(f'#!/bin/sh\nexec {os.environ.get("CXX", "c++")} "$@"\n')
+    compiler.chmod(0o755)
+
+    def build_in_new_clone(name):
+        clone = tmp_path / name
+        shutil.copytree(REPOSITORY, clone, ignore=shutil.ignore_patterns(".*", "build", "node_modules"))
+        outcomes = tmp_path / f"{name}.log"
+        subprocess.run(f"cmake --preset release -D CMAKE_CXX_COMPILER={compiler} && "
+                       "cmake --build --preset release --target graftd_pch_std", shell=True, cwd=clone, check=True,
+                       env={**os.environ, "CCACHE_DIR": tmp_path / "cache", "CCACHE_STATSLOG": outcomes})
+        return outcomes.read_text().splitlines()
+
+    assert "cache_miss" in build_in_new_clone("first")
+    assert "cache_miss" not in build_in_new_clone("second")
