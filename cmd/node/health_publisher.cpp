@@ -89,7 +89,7 @@ void HealthPublisher::on_tick(const kv::StatusResponse& status, Timestamps now) 
   add_settings(status);
   report_.foreign_peers = list_text(sources_.member.foreign_peers());
   report_restarts(report_);
-  publish_report();
+  sinks_.report.set(report_);
   emit_stat(status, now.mono);
 }
 
@@ -125,7 +125,7 @@ void HealthPublisher::add_settings(const kv::StatusResponse& status) {
 void HealthPublisher::emit_stat(const kv::StatusResponse& status, Instant now) {
   stat_ = sources_.stats.sample();
   if (Duration(report_.fsync_pending_us) < StatsCollector::interval) {
-    sinks_.step_replica(replica::ExternalEvent{stat_});
+    sinks_.step_replica(replica::ExternalEvent{with_report(stat_)});
   }
   event::NodeStat stat = stat_;
   stat.commit = status.commit_index;
@@ -168,7 +168,7 @@ void HealthPublisher::report_change_soon() {
     is_report_outdated_ = false;
     report_change();
     stat_.sync_us_max = 0;  // That write has been reported.
-    sinks_.step_replica(replica::ExternalEvent{stat_});
+    sinks_.step_replica(replica::ExternalEvent{with_report(stat_)});
   });
 }
 
@@ -183,13 +183,17 @@ void HealthPublisher::report_change() {
                           .largest_prefix = largest_prefix_.result(),
                           .faults = sources_.peers.call(list_faults)},
                          report_);
-  publish_report();
+  sinks_.report.set(report_);
 }
 
-void HealthPublisher::publish_report() {
-  sinks_.report.set(report_,
-                    !sources_.client_server.auth_service().requires_credentials() &&
-                        !sources_.options.requires_client_certificate());
+// An event can wait for the disk, so it takes its report along. vizor would date a later report by
+// the time of the event.
+event::NodeStat HealthPublisher::with_report(event::NodeStat stat) const {
+  // vizor's viewers need not be administrators.
+  stat.has_names = !sources_.client_server.auth_service().requires_credentials() &&
+                   !sources_.options.requires_client_certificate();
+  stat.report = sinks_.report.get(stat.has_names);
+  return stat;
 }
 
 // The replica's events wait for their log write, which would make a node with a slow disk look
@@ -208,7 +212,7 @@ void HealthPublisher::bypass_slow_disk(event::NodeStat stat, Instant sampled_at)
                                          .incarnation = sources_.identity.incarnation,
                                          .hlc = {now.wall.time_since_epoch().count(), 0},
                                          .time = now,
-                                         .body = stat}});
+                                         .body = with_report(stat)}});
       });
 }
 

@@ -65,7 +65,7 @@ class HealthPublisher {
   void check_links(const std::map<NodeId, peers::LinkHealth>& links, Instant now);
   void add_settings(const kv::StatusResponse& status);
   void report_change();
-  void publish_report();
+  event::NodeStat with_report(event::NodeStat stat) const;
   void emit_stat(const kv::StatusResponse& status, Instant now);
   void bypass_slow_disk(event::NodeStat stat, Instant sampled_at);
 

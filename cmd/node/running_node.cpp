@@ -128,9 +128,8 @@ RunningNode::RunningNode(const Options& options,
           [cluster_id = identity_.cluster.text, &liveness](const event::Event& event,
                                                            std::string& out) {
             const std::size_t begin = out.size();
-            const bool is_open = liveness.report.is_open();
-            append_event_with_report(event, cluster_id, liveness.report, out);
-            liveness.recent_events.add(event, std::string_view(out).substr(begin), is_open);
+            append_event_with_report(event, cluster_id, out);
+            liveness.recent_events.add(event, std::string_view(out).substr(begin));
           },
           [this](const event::TraceGap& gap) { asio::post(loop_, [this, gap] { emit(gap); }); }),
       peers_(loop,

@@ -64,6 +64,10 @@ struct NodeStat {
   std::uint64_t events_queued = 0;   // Events that are waiting to be delivered.
   std::uint64_t events_dropped = 0;  // Events dropped since the node started.
   std::int64_t sync_us_max = 0;  // The slowest log write, with fsync, since the previous sample.
+  // The latest health report at the time of the event, as a JSON object, or empty.
+  // append_json_line() omits it, and node::append_event_with_report() adds its fields.
+  std::string report;
+  bool has_names = false;  // `report` can name clients and prefixes.
   // The replica fills in the remaining fields.
   Index commit;
   Index last;  // The index of the last log entry.

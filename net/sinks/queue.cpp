@@ -35,6 +35,7 @@ std::size_t approximate_event_bytes(const event::Event& event) {
              Overloaded{
                  [](const event::LogAppend& body) { return body_bytes(body); },
                  [](const event::LogLine& body) { return body_bytes(body); },
+                 [](const event::NodeStat& body) { return body.report.size(); },
                  [](const event::Apply& body) { return body.log_hashes.size() * sizeof(Digest); },
                  [](const event::ClientRequest& body) {
                    return body.key.size() + body.value.size();

@@ -46,7 +46,7 @@ bool is_about_election(const event::Body& body) {
 
 }  // namespace
 
-void RecentEvents::add(const event::Event& event, std::string_view line, bool is_open) {
+void RecentEvents::add(const event::Event& event, std::string_view line) {
   if (!may_be_pulled(event::describe(event.body))) {
     return;
   }
@@ -57,14 +57,15 @@ void RecentEvents::add(const event::Event& event, std::string_view line, bool is
     term_ = event.term;
     election_events_ = 0;
   }
-  bool is_routine = std::holds_alternative<event::NodeStat>(event.body);
+  const auto* stat = std::get_if<event::NodeStat>(&event.body);
+  bool is_routine = stat != nullptr;
   if (!is_routine && is_about_election(event.body)) {
     ++election_events_;
     is_routine = election_events_ > election_events_max;
   }
   Ring& ring = is_routine ? routine_ : events_;
   position_ = std::max(position_, event.incarnation.value) + 1;
-  if (is_open) {
+  if (stat != nullptr && stat->has_names) {
     open_until_ = position_;
   }
   ring.bytes += text.size();

@@ -27,13 +27,12 @@ class RecentEvents {
   };
 
   // Keeps `line`, the newline-terminated JSON of `event`, if observers may see that kind of
-  // event. Adds "excerpt":true to it, because the sequence numbers have gaps. `is_open` is
-  // true if the node requires no credentials, so that a `node.stat` names clients and prefixes.
-  void add(const event::Event& event, std::string_view line, bool is_open);
+  // event. Adds "excerpt":true to it, because the sequence numbers have gaps.
+  void add(const event::Event& event, std::string_view line);
 
   // Returns the events after `position`, which is 0 for all. Positions start at the incarnation, so
-  // one from before a restart selects all events too. Unless the node `is_open`, omits the
-  // `node.stat` events from the time when it was.
+  // one from before a restart selects all events too. Unless the node `is_open`, which means that
+  // it requires no credentials, omits the `node.stat` events from the time when it was.
   Page read(std::uint64_t position, bool is_open) const;
 
  private:
@@ -54,7 +53,7 @@ class RecentEvents {
   Term term_;
   std::size_t election_events_ = 0;  // In term_.
   std::uint64_t position_ = 0;
-  std::uint64_t open_until_ = 0;  // The position of the last event that was added with `is_open`.
+  std::uint64_t open_until_ = 0;  // The position of the last `node.stat` that has names.
 };
 
 }  // namespace graftd::sinks

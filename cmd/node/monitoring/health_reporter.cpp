@@ -549,9 +549,8 @@ std::int64_t HealthReporter::count_elections(const kv::StatusResponse& status, I
   return static_cast<std::int64_t>(elections_.size());
 }
 
-void PublishedReport::set(health::MemberReport report, bool is_open) {
+void PublishedReport::set(health::MemberReport report) {
   const std::scoped_lock lock(mutex_);
-  is_open_ = is_open;
   with_names_ = health::encode_report(report);
   report.withhold_names();
   without_names_ = health::encode_report(report);
@@ -564,9 +563,9 @@ std::string PublishedReport::get(bool with_names) const {
 
 void append_event_with_report(const event::Event& event,
                               const std::string& cluster_id,
-                              const PublishedReport& report,
                               std::string& out) {
-  if (!std::holds_alternative<event::NodeStat>(event.body)) {
+  const auto* stat = std::get_if<event::NodeStat>(&event.body);
+  if (stat == nullptr) {
     return event::append_json_line(event, cluster_id, out);
   }
   const std::size_t begin = out.size();
@@ -575,7 +574,7 @@ void append_event_with_report(const event::Event& event,
   } else {
     event::append_json_line(event, cluster_id, out);
   }
-  std::string fields = report.for_events();
+  std::string fields = stat->report;
   if (!fields.empty() && out.size() - begin + fields.size() < event::line_bytes_max) {
     // The report, with a comma in place of its closing brace, replaces the opening brace of "d".
     constexpr std::string_view details_key = ",\"d\":";

@@ -13,7 +13,6 @@
 #include "net/peers/stats.hpp"
 
 #include <algorithm>
-#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -138,34 +137,25 @@ class HealthReporter {
 };
 
 // The latest health report as a JSON object, which the event loop passes to the threads that serve
-// status requests and encode events. Thread-safe.
+// status requests. Thread-safe.
 class PublishedReport {
  public:
-  // Publishes `report`. Events have its names only if `is_open`, which means that the node requires
-  // no credentials, because vizor's viewers need not be administrators.
-  void set(health::MemberReport report, bool is_open);
+  void set(health::MemberReport report);
 
   // Returns the report with or without its names, or an empty string before the first set().
   std::string get(bool with_names) const;
-
-  bool is_open() const { return is_open_; }
-
-  // Like get(), for a `node.stat` event.
-  std::string for_events() const { return get(is_open_); }
 
  private:
   mutable std::mutex mutex_;
   std::string with_names_;
   std::string without_names_;
-  std::atomic<bool> is_open_ = false;
 };
 
-// Appends `event` to `out` like event::append_json_line(), and adds the fields of `report` to a
-// `node.stat` event. If that event has the sequence number 0, it has bypassed the replica, so its
-// line has no term and no hashes.
+// Appends `event` to `out` like event::append_json_line(), and adds to a `node.stat` event the
+// fields of its report. If that event has the sequence number 0, it has bypassed the replica, so
+// its line has no term and no hashes.
 void append_event_with_report(const event::Event& event,
                               const std::string& cluster_id,
-                              const PublishedReport& report,
                               std::string& out);
 
 }  // namespace graftd::node

@@ -9,11 +9,8 @@
 namespace graftd::sinks {
 namespace {
 
-void add_recent(RecentEvents& recent,
-                event::Body body,
-                const std::string& text,
-                bool is_open = false) {
-  recent.add({.incarnation = {1000}, .body = std::move(body)}, "{" + text + "}\n", is_open);
+void add_recent(RecentEvents& recent, event::Body body, const std::string& text) {
+  recent.add({.incarnation = {1000}, .body = std::move(body)}, "{" + text + "}\n");
 }
 
 }  // namespace
@@ -47,8 +44,8 @@ TEST_CASE("a position continues the events, unless it is from another process") 
 
 TEST_CASE("reports that name keys are withheld once the node requires credentials") {
   RecentEvents recent;
-  add_recent(recent, event::NodeStat{}, "named", true);
-  add_recent(recent, event::Vote{}, "vote", true);
+  add_recent(recent, event::NodeStat{.has_names = true}, "named");
+  add_recent(recent, event::Vote{}, "vote");
   CHECK(recent.read(0, true).lines.starts_with("{named"));
   CHECK(recent.read(0, false).lines.starts_with("{vote"));
 }

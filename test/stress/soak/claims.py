@@ -4,8 +4,6 @@ import bisect
 import re
 
 DIVERGENCE_ALARMS = ("state differs from the majority", "no majority decides", "log has lost writes")
-# vizor corrects each member's times by an estimate of its clock's offset, and a round can begin with the kill.
-CLOCK_ERROR_US = 100_000
 
 
 def check_repairs(cluster, story, damaged_keys):
@@ -32,7 +30,7 @@ def check_stops(incident, members, restarts):
     for step in incident["steps"]:
         # A member that reloads its state has the same icon.
         if step["icon"] == "stop" and step["states"][members.index(step["member"])].get("state") == "down":
-            assert any(member == step["member"] and begin - CLOCK_ERROR_US <= step["at"] <= end
+            assert any(member == step["member"] and begin <= step["at"] <= end
                        for member, begin, end in restarts), (
                 f"vizor invented a stop of {step['member']}; the latest were {restarts[-3:]}: {incident}")
 

@@ -75,6 +75,8 @@ void EventEmitter::emit(const std::vector<event::Event>& events, const ToSimTime
     line.source = event.node.text;
     line.time = to_sim_time(event.time.mono);
     line.hlc = event.hlc;
+    const auto* stat = std::get_if<event::NodeStat>(&event.body);
+    line.report = stat != nullptr ? stat->report : "";
     on_line_(line);
   }
 }

@@ -18,7 +18,7 @@ void Reporters::add_line(const EventLine& line) {
   std::string text = line.text;
   const auto has_type = [&](std::string_view type) { return text.find(type) != std::string::npos; };
   if (has_type(R"("node.stat")")) {
-    text.replace(text.size() - 2, 1, "," + process.published.for_events().substr(1));
+    text.replace(text.size() - 2, 1, "," + line.report.substr(1));
   } else if (has_type(R"("role.change")") || has_type(R"("leader.seen")") ||
              has_type(R"("config.change")")) {
     process.has_changed = true;
@@ -88,18 +88,17 @@ void Reporters::report(std::size_t server, bool is_periodic) {
   } else {
     process.reporter->update_state(inputs, process.report);
   }
-  process.published.set(process.report, true);
+  const event::NodeStat stat{.report = health::encode_report(process.report)};
   if (node.pending_write_time() < std::chrono::milliseconds(200)) {
-    return node.step(replica::ExternalEvent{event::NodeStat{}});
+    return node.step(replica::ExternalEvent{stat});
   }
   std::string line;
   node::append_event_with_report({.node = node.id(),
                                   .incarnation = status.incarnation,
                                   .hlc = {time.wall.time_since_epoch().count(), 0},
                                   .time = time,
-                                  .body = event::NodeStat{}},
+                                  .body = stat},
                                  status.cluster.text,
-                                 process.published,
                                  line);
   output_(server, line);
 }

@@ -32,7 +32,6 @@ class Reporters {
     std::optional<node::HealthReporter> reporter;
     std::map<NodeId, peers::LinkHealth> links;
     health::MemberReport report;
-    node::PublishedReport published;
     Instant polled_at;
     bool has_changed = false;
   };

@@ -113,6 +113,33 @@ class Observers(TroubleCase):
             node.start()
         wait_for("node0, node1 and node2")
 
+    def test_events_that_wait_for_the_disk_do_not_date_a_stop_too_early(self):
+        cluster = Cluster(3, flags=["-election-timeout", "3s"])
+        delay = pathlib.Path(cluster.directory, "delay")
+        for node in cluster.nodes:
+            node.environment = slow_disk(cluster.directory, str(delay))
+        self.start(cluster)
+        vizor = self.enterContext(Vizor(cluster.directory, "serve", "-nodes", cluster.endpoints()))
+        wait_until("health", lambda: headline(vizor).startswith("All is well."))
+
+        def stops():
+            return [step["at"] for incident in vizor.get_json("/api/story")["incidents"]
+                    for step in incident["steps"] if step["icon"] == "stop"]
+
+        delay.write_text("600000", encoding="ascii")
+        self.repeat(lambda: self.leader.request("PUT", "/v1/kv/color", b"blue"))
+        wait_until("a report during the write", lambda: self.leader.status()["health"].get("fsync_pending_us"))
+        killed_us = time.time_ns() // 1000
+        self.follower.kill()
+        wait_until("a report of the loss", lambda: any(
+            peer.get("lost") and peer["id"] == self.follower.id for peer in self.leader.status()["health"]["peers"]))
+        delay.unlink()
+        self.assertGreaterEqual(min(wait_until("the stop", stops)), killed_us)
+        self.leader.put("color", "green")
+        events = [json.loads(line) for line in self.leader.request("GET", "/v1/events").body.splitlines()]
+        ages_us = [event["wall"] - event["d"]["time_us"] for event in events if event["type"] == "node.stat"]
+        self.assertGreaterEqual(min(ages_us), 0)
+
     def test_replayed_reports_are_not_current(self):
         self.start(Cluster(1))
         wait_until("reports", lambda: self.leader.status()["health"]["uptime_us"] > 2e6)
