@@ -26,7 +26,7 @@ struct EventLine {
   std::string text;    // A JSON object, without a trailing newline.
   Duration time{};     // The simulated time of the event.
   Hlc hlc;             // The event's hybrid logical clock.
-  std::string report;  // Of a `node.stat`; see event::NodeStat::report.
+  std::string report;  // The health report of a `node.stat` as a JSON object, or empty.
 };
 
 // Formats the events of simulated nodes as the JSON lines that real nodes write, and client
