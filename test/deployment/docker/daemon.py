@@ -135,7 +135,7 @@ class DockerDaemon:
         result = subprocess.run(command, env=self.environment(), capture_output=True, text=True,
                                 timeout=timeout, check=False, cwd=REPOSITORY, input=stdin)
         if check and result.returncode != 0:
-            raise Failed(f"{' '.join(command)}: {result.returncode}\n{result.stdout}{result.stderr}")
+            raise Failed(f"{' '.join(map(str, command))}: {result.returncode}\n{result.stdout}{result.stderr}")
         return result.stdout
 
     def docker(self, *arguments, check=True, timeout=120, stdin=None):

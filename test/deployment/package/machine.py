@@ -24,14 +24,15 @@ class Failed(Exception):
 
 def run(*command, timeout=COMMAND_TIMEOUT_S):
     """Runs `command` and returns its combined stdout and stderr. Raises Failed on an error or timeout."""
+    shown = " ".join(map(str, command))
     try:
         result = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                                 text=True, stdin=subprocess.DEVNULL, timeout=timeout, check=False)
     except subprocess.TimeoutExpired as error:
         output = (error.stdout or b"").decode(errors="replace")
-        raise Failed(f"{' '.join(command)}: still running after {timeout} s\n{output}") from error
+        raise Failed(f"{shown}: still running after {timeout} s\n{output}") from error
     if result.returncode != 0:
-        raise Failed(f"{' '.join(command)}: {result.returncode}\n{result.stdout}")
+        raise Failed(f"{shown}: {result.returncode}\n{result.stdout}")
     return result.stdout
 
 

@@ -112,7 +112,8 @@ def check_images(version):
 
 def test_each_artifact_installs_as_documented(options):
     build = json.loads(run(graftd(), "version", "-json"))
-    run(REPOSITORY / "scripts/lessons.sh")  # It may install Emscripten, and the daemon's namespace has no network.
+    # The first build takes minutes and may install Emscripten, and the daemon's namespace has no network.
+    subprocess.run([REPOSITORY / "scripts/lessons.sh"], check=True)
     with fresh_docker() as docker:
         docker.script("base-image.sh", BASE_IMAGE)
         flags = options.release_flags.split()
