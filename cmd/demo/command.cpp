@@ -79,7 +79,7 @@ cli::EnvVars cluster_variables(Demo& demo) {
   const std::string endpoints = cli::format_endpoints(demo.nodes().endpoints());
   return {{"GRAFTD_ENDPOINTS", endpoints},
           {"ETCDCTL_ENDPOINTS", endpoints},
-          {"GRAFTD_CHAOS_VIZOR", demo.link()}};
+          {"GRAFTD_CHAOS_VIZOR", demo.needs_token() ? demo.link() : demo.url()}};
 }
 
 std::string search_path() { return cli::process_environment("PATH").value_or("/usr/bin:/bin"); }

@@ -56,6 +56,9 @@ class Demo {
   // file beside them. Returns its path, or nullopt if it could not be written.
   std::optional<std::filesystem::path> stop_and_keep_evidence();
 
+  // Returns the origin of the web UI and of its API, such as "http://127.0.0.1:8090".
+  const std::string& url() const { return url_; }
+
   // Returns the link to the web UI: "http://127.0.0.1:8090/" or, if commands need a token,
   // "http://127.0.0.1:8090/#token=SECRET".
   std::string link() const;

@@ -90,6 +90,10 @@ class WithProgram(unittest.TestCase):
             exit 42""")
         self.assertEqual((run.returncode, run.stdout), (42, b"OK\nblue\n"), run.stderr)
 
+    def test_a_program_can_append_a_path_to_the_url_of_the_web_ui(self):
+        run = run_script('echo "$GRAFTD_CHAOS_VIZOR/api/story"')
+        self.assertRegex(run.stdout, rb"^http://127\.0\.0\.1:\d+/api/story\n$")
+
     def test_a_quorum_lost_to_three_kinds_of_fault_is_not_called_a_partition(self):
         with idle_demo("-nodes", "5") as demo:
             def story():
