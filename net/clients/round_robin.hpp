@@ -55,6 +55,9 @@ class RoundRobin {
     return queue->second;
   }
 
+  // Returns the client whose turn it is. Requires: !empty().
+  const Key& current() const { return line_.front()->first; }
+
   // Removes and returns the next item of the queue whose turn it is. Requires: !empty().
   auto pop() {
     auto item = line_.front()->second.pop();
@@ -63,7 +66,7 @@ class RoundRobin {
   }
 
   // Gives each queue at most one turn, until `visit` returns true for one. Returns true if it did.
-  // `visit` may remove items from its argument, but must not use this object.
+  // `visit` may remove items from its argument, but must not change this object.
   template <class Visitor>
   bool visit_in_turn(const Visitor& visit) {
     for (std::size_t left = line_.size(); left > 0; --left) {

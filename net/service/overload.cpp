@@ -16,8 +16,9 @@ constexpr LaneLimits lane_shares{.small = {.requests = 8, .bytes = 2},
                                  .other = {.requests = 4, .bytes = 5}};
 
 // The leader also holds the writes that followers forward. It has room for this many members whose
-// three lanes for writes are full. Beyond that, it may reject writes with `busy`. Large writes are
-// not counted as requests, because a few dozen of them fill their lane.
+// three lanes for writes are full. Beyond that, or while one user has filled them and others get in
+// beside it, it may reject writes with `busy`. Large writes are not counted as requests, because a
+// few dozen of them fill their lane.
 constexpr std::uint64_t saturated_members_max = 5;
 static_assert(saturated_members_max *
                   (lane_shares.small.bytes + lane_shares.medium.bytes + lane_shares.other.bytes) <

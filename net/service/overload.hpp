@@ -35,7 +35,7 @@ net::ClientBudgetOptions client_port_budget(const replica::Options& replica,
 // take nothing from the clients, and so that probes succeed while the clients are at their limits.
 net::ClientBudgetOptions metrics_port_budget();
 
-// A lane of the RequestScheduler has room while both of its sums are below these limits.
+// A lane of the RequestScheduler is full once one of its sums has reached its limit.
 struct LaneLimit {
   std::uint64_t requests = 0;
   std::uint64_t bytes = 0;  // Of the requests and their expected responses.

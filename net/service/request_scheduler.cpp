@@ -26,10 +26,10 @@ constexpr std::size_t local_scan_lane = 6;
 constexpr std::size_t urgent_page_lane = 7;
 constexpr std::size_t keep_alive_lane = 8;
 
-// A user with fewer scans in progress may start another one in a full lane, until the lane holds
-// `scan_overload_factor` times its limit. A user's slow scans thus do not keep out other users.
-constexpr std::uint64_t scans_reserved_per_user = 2;
-constexpr std::uint64_t scan_overload_factor = 4;
+// While fewer than this many users have requests in a full lane, each may still use its share of
+// the lane, which is the limit divided by this number. One user's slow requests thus do not keep
+// out the others, who take turns in that room.
+constexpr std::uint64_t shares_per_lane = 4;
 
 constexpr std::uint64_t medium_request_bytes_max = 128 << 10;
 
@@ -110,18 +110,48 @@ RequestScheduler::RequestScheduler(boost::asio::io_context& loop,
   lanes_[medium_lane].limit = limits.medium;
 }
 
+bool RequestScheduler::Lane::may_have_room() const {
+  return !is_full() || load_by_user.size() < shares_per_lane;
+}
+
+bool RequestScheduler::Lane::has_room_for(UserId user) const {
+  if (!is_full()) {
+    return true;
+  }
+  const auto found = load_by_user.find(user);
+  const Load own = found != load_by_user.end() ? found->second : Load{};
+  return may_have_room() && own.requests * shares_per_lane < limit.requests &&
+         own.bytes * shares_per_lane < limit.bytes;
+}
+
+void RequestScheduler::Lane::add(UserId user, Size size) {
+  for (Load* sums : {&load, &load_by_user[user]}) {
+    ++sums->requests;
+    sums->bytes += size.total();
+  }
+}
+
+void RequestScheduler::Lane::remove(UserId user, Size size) {
+  const auto own = load_by_user.find(user);
+  for (Load* sums : {&load, &own->second}) {
+    --sums->requests;
+    sums->bytes -= size.total();
+  }
+  if (own->second.requests == 0) {
+    load_by_user.erase(own);
+  }
+}
+
 template <class Visitor>
-bool RequestScheduler::visit_in_turn(Users& users, const Visitor& visit) {
-  return users.visit_in_turn([&](Addresses& addresses) {
-    return addresses.visit_in_turn(
-        [&](Connections& connections) { return connections.visit_in_turn(visit); });
-  });
+bool RequestScheduler::visit_in_turn(Addresses& addresses, const Visitor& visit) {
+  return addresses.visit_in_turn(
+      [&](Connections& connections) { return connections.visit_in_turn(visit); });
 }
 
 Instant RequestScheduler::deadline_of(const Lane& lane, const Waiting& waiting, Instant now) {
   const Call& call = waiting.call;
-  const bool is_stalled =
-      lane.requests == 0 && now > std::max(waiting.since, lane.succeeded_at) + memory_stall_max;
+  const bool is_stalled = lane.load.requests == 0 &&
+                          now > std::max(waiting.since, lane.succeeded_at) + memory_stall_max;
   const bool is_paused =
       replica::is_read_only(call.request) && lane.failed_at <= waiting.since && !is_stalled;
   const Instant restarted_at = is_paused ? now : lane.succeeded_at;
@@ -203,36 +233,32 @@ RequestScheduler::Lane* RequestScheduler::lane_for(const Call& call, Size size) 
   return &lanes_[size.total() <= medium_request_bytes_max ? medium_lane : large_lane];
 }
 
-bool RequestScheduler::has_reserved_room(Lane& lane, const Call& call, Size size) {
-  return size.is_scan && lane.bytes < scan_overload_factor * lane.limit.bytes &&
-         lane.scans_by_user[call.origin.account->user()] < scans_reserved_per_user;
-}
-
 void RequestScheduler::schedule(Call&& call) {
   if (call.origin.account == nullptr || !is_scheduled(call.request)) {
-    return start(nullptr, std::move(call), {}, {});
+    return start(nullptr, std::move(call), {}, {}, {});
   }
+  const UserId user = call.origin.account->user_id();
   const Size size = measure(call);
-  start_or_enqueue(std::move(call), size);
+  start_or_enqueue(std::move(call), user, size);
 }
 
-// If a lane has room, its waiting requests all wait for memory, so the budget decides whether a new
-// one may overtake them.
-void RequestScheduler::start_or_enqueue(Call&& call, Size size) {
+// If a lane has room for a user, that user's waiting requests all wait for memory, so the budget
+// decides whether a new one may overtake them.
+void RequestScheduler::start_or_enqueue(Call&& call, UserId user, Size size) {
   Lane* lane = lane_for(call, size);
   if (lane == nullptr) {
-    return start(nullptr, std::move(call), size, {});
+    return start(nullptr, std::move(call), user, size, {});
   }
   net::Turn turn;
-  if (lane->has_room() || has_reserved_room(*lane, call, size)) {
+  if (lane->has_room_for(user)) {
     if (std::optional<net::Charge> memory = try_reserve(call, size, turn)) {
-      return start(lane, std::move(call), size, *std::move(memory));
+      return start(lane, std::move(call), user, size, *std::move(memory));
     }
   }
-  enqueue(*lane, std::move(call), size, std::move(turn));
+  enqueue(*lane, std::move(call), user, size, std::move(turn));
 }
 
-void RequestScheduler::enqueue(Lane& lane, Call&& call, Size size, net::Turn turn) {
+void RequestScheduler::enqueue(Lane& lane, Call&& call, UserId user, Size size, net::Turn turn) {
   net::ClientAccount& account = *call.origin.account;
   const bool is_prepaid = size.request > net::small_request_bytes_max &&
                           call.origin.purpose == auth::RequestPurpose::ordinary;
@@ -244,8 +270,8 @@ void RequestScheduler::enqueue(Lane& lane, Call&& call, Size size, net::Turn tur
   if (replica::is_write(call.request)) {
     timeout = std::max(timeout, burst_stall_max);
   }
-  Queue& queue = lane.waiting[account.user()][account.address()][&account];
-  queue.push({std::move(call), size, now, timeout, std::move(charge), std::move(turn)});
+  Queue& queue = lane.waiting[user][account.address()][&account];
+  queue.push({std::move(call), user, size, now, timeout, std::move(charge), std::move(turn)});
   schedule_poll();
 }
 
@@ -253,64 +279,59 @@ void RequestScheduler::enqueue(Lane& lane, Call&& call, Size size, net::Turn tur
 // it. By then it is charged to the connection. The place is released in a later iteration of the
 // event loop even if that is the client's thread. Otherwise each response would start the next
 // read, and all waiting reads would be encoded before Raft runs or an evicted connection is closed.
-void RequestScheduler::start(Lane* lane, Call&& call, Size size, net::Charge memory) {
+void RequestScheduler::start(Lane* lane, Call&& call, UserId user, Size size, net::Charge memory) {
   if (lane == nullptr && call.responses == nullptr) {
     return callbacks_.start_request(
         std::move(call.request), call.deadline, std::move(call.origin), std::move(call.done));
   }
   if (lane != nullptr) {
-    ++lane->requests;
-    lane->bytes += size.total();
-    if (size.is_scan) {
-      size.user_scans = &lane->scans_by_user[call.origin.account->user()];
-      ++*size.user_scans;
-    }
+    lane->add(user, size);
   }
   std::shared_ptr<net::Charge> reservation;
   if (memory) {
     memory.resize(size.reservation);
     reservation = std::make_shared<net::Charge>(std::move(memory));
   }
-  auto on_response =
-      [this, lane, size, reservation, responses = call.responses, done = std::move(call.done)](
-          replica::ClientResponse&& response) mutable {
-        if (lane != nullptr && !lane->waiting.empty() && is_success(response.body)) {
-          lane->succeeded_at = callbacks_.now();
-        }
-        if (lane != nullptr && !lane->waiting.empty() && lacks_quorum(response.body)) {
-          lane->failed_at = callbacks_.now();
-        }
-        if (size.response <= net::small_request_bytes_max) {
-          deliver_response(responses, std::move(done), std::move(response));
-          return release(lane, size);
-        }
-        deliver_response(
-            responses,
-            [this, lane, size, reservation, done = std::move(done)](
-                const replica::ClientResponse& delivered) {
-              if (reservation != nullptr) {
-                reservation->reset();
-              }
-              done(delivered);
-              mailbox_.post([this, lane, size] { release(lane, size); });
-            },
-            std::move(response));
-      };
+  auto on_response = [this,
+                      lane,
+                      user,
+                      size,
+                      reservation,
+                      responses = call.responses,
+                      done = std::move(call.done)](replica::ClientResponse&& response) mutable {
+    if (lane != nullptr && !lane->waiting.empty() && is_success(response.body)) {
+      lane->succeeded_at = callbacks_.now();
+    }
+    if (lane != nullptr && !lane->waiting.empty() && lacks_quorum(response.body)) {
+      lane->failed_at = callbacks_.now();
+    }
+    if (size.response <= net::small_request_bytes_max) {
+      deliver_response(responses, std::move(done), std::move(response));
+      return release(lane, user, size);
+    }
+    deliver_response(
+        responses,
+        [this, lane, user, size, reservation, done = std::move(done)](
+            const replica::ClientResponse& delivered) {
+          if (reservation != nullptr) {
+            reservation->reset();
+          }
+          done(delivered);
+          mailbox_.post([this, lane, user, size] { release(lane, user, size); });
+        },
+        std::move(response));
+  };
   callbacks_.start_request(
       std::move(call.request), call.deadline, std::move(call.origin), std::move(on_response));
 }
 
-void RequestScheduler::release(Lane* lane, Size size) {
+void RequestScheduler::release(Lane* lane, UserId user, Size size) {
   if (lane == nullptr) {
     return;
   }
-  const bool had_room = lane->has_room();
-  --lane->requests;
-  lane->bytes -= size.total();
-  if (size.user_scans != nullptr) {
-    --*size.user_scans;
-  }
-  if (!had_room) {
+  const bool was_full = lane->is_full();
+  lane->remove(user, size);
+  if (was_full) {
     start_waiting(*lane);
   }
 }
@@ -332,11 +353,15 @@ void RequestScheduler::start_waiting(Lane& lane) {
     next = queue.pop();
     return true;
   };
+  const auto take_from_user = [&](Addresses& addresses) {
+    return lane.has_room_for(lane.waiting.current()) && visit_in_turn(addresses, take_first);
+  };
   const Instant now = callbacks_.now();
-  while (lane.has_room() && visit_in_turn(lane.waiting, take_first)) {
+  while (lane.may_have_room() && lane.waiting.visit_in_turn(take_from_user)) {
     const bool is_too_late = is_abandoned(lane, *next, now);
     next->call.deadline = deadline_of(lane, *next, now);
     Call call = std::move(next->call);
+    const UserId user = next->user;
     net::Charge reservation = std::move(*memory);
     next.reset();
     if (is_too_late) {
@@ -346,10 +371,10 @@ void RequestScheduler::start_waiting(Lane& lane) {
     const Size size = measure(call);  // The keys may have grown in the meantime.
     Lane* current_lane = lane_for(call, size);
     if (current_lane == &lane && (reservation || size.reservation == 0)) {
-      start(&lane, std::move(call), size, std::move(reservation));
+      start(&lane, std::move(call), user, size, std::move(reservation));
     } else {
       reservation.reset();
-      start_or_enqueue(std::move(call), size);
+      start_or_enqueue(std::move(call), user, size);
     }
   }
   lane.is_starting = false;
@@ -361,12 +386,14 @@ void RequestScheduler::poll() {
   const Instant now = callbacks_.now();
   std::vector<Waiting> abandoned;
   for (Lane& lane : lanes_) {
-    visit_in_turn(lane.waiting, [&](Queue& queue) {
+    const auto take_abandoned = [&](Queue& queue) {
       while (!queue.empty() && is_abandoned(lane, queue.front(), now)) {
         abandoned.push_back(queue.pop());
       }
       return false;
-    });
+    };
+    lane.waiting.visit_in_turn(
+        [&](Addresses& addresses) { return visit_in_turn(addresses, take_abandoned); });
     start_waiting(lane);
     if (!lane.waiting.empty()) {
       schedule_poll();

@@ -42,6 +42,9 @@ std::function<bool(Instant)> make_is_awaited(const auth::RequestOrigin& origin);
 // lanes of their own, and so have the further pages of reads, so that neither delays a write.
 // Keep-alives need no disk, and have their own lane so that they do not wait for writes.
 //
+// No estimate can tell how long a request stays in its lane, because the keys may change before it
+// is executed. A lane that one user has filled therefore still has some room for the others.
+//
 // A request starts at once if its lane has room. Otherwise it waits and is charged to its
 // connection. Users take turns, then the addresses of a user, then the connections of an address. A
 // read that is not small also waits until there is memory for its response. A request fails with
@@ -86,13 +89,15 @@ class RequestScheduler {
   void schedule(Call&& call);
 
  private:
+  // The ClientAccount::user_id() when a request arrived. That of a connection may change later.
+  using UserId = std::uint64_t;
+
   // The approximate size of a request and of its response, in bytes.
   struct Size {
     std::uint64_t request = 0;
     std::uint64_t response = 0;
     std::uint64_t reservation = 0;  // The memory that is set aside for the response.
     bool is_scan = false;
-    std::uint64_t* user_scans = nullptr;  // While a scan is in progress, its Lane::scans_by_user.
 
     std::uint64_t total() const { return request + response; }
 
@@ -103,6 +108,7 @@ class RequestScheduler {
 
   struct Waiting {
     Call call;
+    UserId user;
     Size size;
     Instant since;
     Duration timeout;  // The time that the call had left when it began to wait.
@@ -113,23 +119,34 @@ class RequestScheduler {
   using Queue = net::Fifo<Waiting>;
   using Connections = net::RoundRobin<const net::ClientAccount*, Queue>;
   using Addresses = net::RoundRobin<std::string, Connections>;
-  using Users = net::RoundRobin<std::string, Addresses>;
+  using Users = net::RoundRobin<UserId, Addresses>;
+
+  // The sums over requests in progress.
+  struct Load {
+    std::uint64_t requests = 0;
+    std::uint64_t bytes = 0;
+  };
 
   struct Lane {
     LaneLimit limit;
-    std::uint64_t requests = 0;
-    std::uint64_t bytes = 0;
-    Instant succeeded_at{};    // When a request last succeeded while others waited.
+    Load load{};
+    std::map<UserId, Load> load_by_user{};  // Only the users with a request in progress.
+    Instant succeeded_at{};                 // When a request last succeeded while others waited.
     Instant failed_at{};       // When one last failed for lack of a quorum while others waited.
     bool is_starting = false;  // start_waiting() is running.
-    std::map<std::string, std::uint64_t> scans_by_user{};  // In progress.
     Users waiting{};
 
-    bool has_room() const { return requests < limit.requests && bytes < limit.bytes; }
+    bool is_full() const { return load.requests >= limit.requests || load.bytes >= limit.bytes; }
+
+    // Returns false if has_room_for() does so for every user.
+    bool may_have_room() const;
+    bool has_room_for(UserId user) const;
+    void add(UserId user, Size size);
+    void remove(UserId user, Size size);
   };
 
   template <class Visitor>
-  static bool visit_in_turn(Users& users, const Visitor& visit);
+  static bool visit_in_turn(Addresses& addresses, const Visitor& visit);
 
   // Returns the deadline of `waiting`, extended by the progress of `lane`.
   static Instant deadline_of(const Lane& lane, const Waiting& waiting, Instant now);
@@ -140,17 +157,15 @@ class RequestScheduler {
   // has to wait.
   static std::optional<net::Charge> try_reserve(const Call& call, Size size, net::Turn& turn);
 
-  static bool has_reserved_room(Lane& lane, const Call& call, Size size);
-
   std::uint64_t page_bytes() const;
   Size measure(const Call& call) const;
   // Returns null if the request is passed on directly.
   Lane* lane_for(const Call& call, Size size);
-  void start_or_enqueue(Call&& call, Size size);
-  void enqueue(Lane& lane, Call&& call, Size size, net::Turn turn);
+  void start_or_enqueue(Call&& call, UserId user, Size size);
+  void enqueue(Lane& lane, Call&& call, UserId user, Size size, net::Turn turn);
   // `lane` may be null.
-  void start(Lane* lane, Call&& call, Size size, net::Charge memory);
-  void release(Lane* lane, Size size);
+  void start(Lane* lane, Call&& call, UserId user, Size size, net::Charge memory);
+  void release(Lane* lane, UserId user, Size size);
   void start_waiting(Lane& lane);
   void poll();
   void schedule_poll();

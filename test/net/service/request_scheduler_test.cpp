@@ -3,6 +3,7 @@
 #include <boost/asio/io_context.hpp>
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <deque>
 #include <memory>
 #include <string>
@@ -59,6 +60,12 @@ class SchedulerFixture {
   void respond_to_oldest() {
     const ResponseSink done = std::move(in_progress.front());
     in_progress.pop_front();
+    done({.body = kv::NotFound{}});
+  }
+
+  void respond_to_newest() {
+    const ResponseSink done = std::move(in_progress.back());
+    in_progress.pop_back();
     done({.body = kv::NotFound{}});
   }
 
@@ -132,6 +139,9 @@ TEST_CASE_FIXTURE(SchedulerFixture, "a small request does not wait for large one
 }
 
 TEST_CASE_FIXTURE(SchedulerFixture, "users take turns, however many connections they have") {
+  for (const std::string user : {"x", "y", "z"}) {  // With ann, they take all shares of the lane.
+    read(connect(user), user);
+  }
   for (int connection = 0; connection < 100; ++connection) {
     const Account ann = connect("ann");
     for (int i = 0; i < 50; ++i) {
@@ -140,8 +150,8 @@ TEST_CASE_FIXTURE(SchedulerFixture, "users take turns, however many connections 
   }
   read(connect("bob"), "bob");
   CHECK(started.size() == 1024);
-  respond_to_oldest();
-  respond_to_oldest();
+  respond_to_newest();
+  respond_to_newest();
   CHECK(started.back() == "bob");
 }
 
@@ -248,6 +258,48 @@ TEST_CASE_FIXTURE(SchedulerFixture, "a user's scans delay neither other requests
         std::vector<std::string>{"large scan", "large scan", "large", "large scan of bob"});
 }
 
+TEST_CASE_FIXTURE(SchedulerFixture,
+                  "a user who has filled the lane of writes leaves room for others") {
+  const Account ann = connect("ann");
+  const Account bob = connect("bob");
+  for (int i = 0; i < 2000; ++i) {
+    read(ann, "write");
+  }
+  REQUIRE(started.size() == 1024);
+  for (int i = 0; i < 300; ++i) {
+    read(bob, "small");
+  }
+  CHECK(std::ranges::count(started, "small") == 256);
+
+  // The waiting requests get that room too, although none of ann's has ended.
+  while (in_progress.size() > 1024) {
+    respond_to_newest();
+  }
+  CHECK(std::ranges::count(started, "small") == 300);
+  CHECK(std::ranges::count(started, "write") == 1024);
+}
+
+TEST_CASE_FIXTURE(SchedulerFixture, "any number of users take turns beside one who fills a lane") {
+  const Account ann = connect("ann");
+  for (int i = 0; i < 5; ++i) {
+    read(ann, "large");
+  }
+  for (int i = 0; i < 10; ++i) {
+    read(connect("user " + std::to_string(i)), "large of another");
+  }
+  while (std::ranges::count(started, "large of another") < 10) {
+    REQUIRE(in_progress.size() == 5);  // Two of ann, and one each of three others.
+    respond_to_newest();
+    const std::size_t before = started.size();
+    while (started.size() == before) {
+      REQUIRE(loop.run_one() == 1);
+    }
+  }
+  CHECK(std::ranges::count(started, "large") == 2);
+  ann->close();
+  respond_to_all();
+}
+
 TEST_CASE_FIXTURE(SchedulerFixture, "a large response keeps its place until its thread is done") {
   boost::asio::io_context worker_loop;
   net::Mailbox mailbox(worker_loop);
@@ -290,15 +342,15 @@ TEST_CASE_FIXTURE(SchedulerFixture, "a client that does not read its responses h
 
 TEST_CASE_FIXTURE(SchedulerFixture, "a waiting request ends with its connection or its deadline") {
   const Account ann = connect("ann");
-  const Account bob = connect("bob");
+  const Account closed = connect("ann");
   read(ann, "large");
   read(ann, "large");
-  read(ann, "large of ann");
-  read(bob, "large of bob");
-  read(bob, "large cleanup", auth::RequestPurpose::cleanup);
-  bob->close();
+  read(ann, "large of the open");
+  read(closed, "large of the closed");
+  read(closed, "large cleanup", auth::RequestPurpose::cleanup);
+  closed->close();
   loop.run_one();
-  CHECK(rejected == std::vector<std::string>{"large of bob"});
+  CHECK(rejected == std::vector<std::string>{"large of the closed"});
   now += std::chrono::seconds(5);
   loop.run();
   CHECK(rejected.size() == 3);

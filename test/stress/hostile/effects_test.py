@@ -21,8 +21,9 @@ import pytest
 
 from harness import REPOSITORY, Cluster, Node, wait_until
 from harness.grpc_client import Http2Connection
-from harness.wire import TXN, WATCH, Connection, Tally, field, grpc_message, hpack_literal, http_request
-from stress.hostile.effect_table import ALL, CASES, DENIED, LEASE, OK, PADDING, STORES, WAITER_LEASE, WAITS, Case
+from harness.wire import TXN, WATCH, Connection, Tally, field, grpc_message, hpack_literal, http_request, prefix_range
+from stress.hostile.effect_table import (ALL, CASES, DENIED, LEASE, OK, PADDING, PUT_X, STORES, WAITER_LEASE, WAITS,
+                                         Case, txn)
 
 MIB = 1 << 20
 MEMORY_LIMIT = 512 * MIB
@@ -307,3 +308,33 @@ def test_the_cost_is_bounded(member, method, case):
     except (AssertionError, OSError) as error:
         error.add_note(f"replies: {dict(tally.replies)}")
         raise
+
+
+@pytest.mark.parametrize("reads, attackers, calls, value_bytes", [(20, 30, 50, 0), (2000, 8, 1, MIB)],
+                         ids=["small", "large"])
+def test_slow_transactions_leave_room_for_another_users_write(member, reads, attackers, calls, value_bytes):
+    """Each read passes over 120,000 deleted keys. With 20 reads a transaction looks small, and with 2,000 large."""
+    member.reset("mixed")
+    member.call("DELETE", "/v1/kv?prefix=a/small/&timeout=1m", user="app")
+    operations = [field(1, prefix_range(b"a/small/"))] * reads + PUT_X
+    compressed = gzip.compress(txn(operations))
+    messages = [struct.pack(">BI", 1, len(compressed)) + compressed] * calls
+    tally = Tally()
+
+    def measure_write():
+        begin = member.cpu_s()
+        wait_until("the lane to fill", lambda: member.cpu_s() - begin > ATTACK_S, DEADLINE_S)
+        before = member.cpu_s()
+        member.call("PUT", "/v1/kv/other?timeout=1m", "x" * value_bytes, "other")
+        return member.cpu_s() - before
+
+    async def measure_during_attack():
+        async with asyncio.TaskGroup() as group:
+            tasks = [group.create_task(send_calls(member, TXN, member.tokens["mixed", "app"], messages, tally, True))
+                     for _ in range(attackers)]
+            wait_s = await asyncio.to_thread(measure_write)
+            for task in tasks:
+                task.cancel()
+        return wait_s
+    assert asyncio.run(measure_during_attack()) <= WAIT_MAX_S
+    assert not tally.replies[OK], "the attack ended too early"
