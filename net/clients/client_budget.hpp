@@ -340,7 +340,7 @@ class ClientAccount : public std::enable_shared_from_this<ClientAccount> {
   // Returns the user that identify() recorded, or an empty string. Thread-safe; takes a lock.
   std::string user() const;
 
-  // Returns a hash of user(), or 0 if that is empty. Takes no lock.
+  // Returns a hash of user(), or 0 if that is empty. Thread-safe; takes no lock.
   std::uint64_t user_id() const { return user_id_; }
 
   // Returns true once the connection has been evicted or closed. Thread-safe.
@@ -400,7 +400,7 @@ class ClientAccount : public std::enable_shared_from_this<ClientAccount> {
   std::atomic<bool> is_evicted_ = false;
   std::atomic<int> socket_fd_ = -1;
   bool stays_anonymous_ = false;  // See ClientBudget::open_anonymous_account().
-  std::uint64_t user_id_ = 0;
+  std::atomic<std::uint64_t> user_id_ = 0;
   std::size_t failed_logins_ = 0;
   // The two lowest bits of each counter name the sum that contains it. A charge that is released on
   // another thread therefore finds the right sum even while the account moves.
