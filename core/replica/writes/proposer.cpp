@@ -39,12 +39,22 @@ void Proposer::propose_write(StepContext& ctx, PendingId pending_id) {
 bool Proposer::try_write(StepContext& ctx, PendingId pending_id) {
   const PendingRequest& request = pending_.at(pending_id);
   const auto* queued = std::get_if<phase::Queued>(&request.phase);
-  const std::size_t weight = queued != nullptr && queued->weight > 0
-                                 ? queued->weight
-                                 : ApplyShares::weight_of(request.request, state_.store());
+  const bool has_waited = queued != nullptr && queued->weight > 0;
+  const std::size_t weight =
+      has_waited ? queued->weight : ApplyShares::weight_of(request.request, state_.store());
   const auto user = [&] { return request.author ? request.author->user : ""; };
   if (weight > 0 && !shares_.has_room(user())) {
-    pending_.set_phase(pending_id, phase::Queued{weight});
+    // The last quarter is left to other users. No member's scheduler can do that, because the
+    // leader also holds the writes that the others forward.
+    if (has_waited || pending_.bytes() <= options_.pending_bytes_max / 4 * 3) {
+      pending_.set_phase(pending_id, phase::Queued{weight});
+    } else {
+      responder_.respond(ctx,
+                         pending_id,
+                         kv::Error{kv::ErrorCode::busy,
+                                   "too many writes wait behind expensive transactions of the same "
+                                   "user; this one was not applied; send fewer at once"});
+    }
     return true;
   }
   if (!throttle_.try_admit(ctx.now.mono, request.bytes)) {

@@ -33,8 +33,8 @@ class Proposer {
   // Appends the command for a pending put, delete or transaction request to the log. Under
   // backpressure (write_throttle.hpp), moves the request to phase::Delayed instead. A write in a
   // session is stamped with the leader's session clock and limits, so that all members expire
-  // sessions alike. If its user has no room in shares(), the request returns to phase::Queued.
-  // Leader only.
+  // sessions alike. If its user has no room in shares(), the request returns to phase::Queued,
+  // or fails with `busy` if the pending requests are near their limit. Leader only.
   void propose_write(StepContext& ctx, PendingId pending_id);
 
   // Proposes the delayed writes that may proceed, oldest first. Call it in every pass of the

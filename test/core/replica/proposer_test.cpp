@@ -76,4 +76,27 @@ TEST_CASE_FIXTURE(MemberFixture,
   CHECK(is_proposed("ann", 1));
 }
 
+TEST_CASE_FIXTURE(MemberFixture, "the writes that wait for a user's share leave room for others") {
+  elect();
+  options.pending_bytes_max = 8 << 20;
+  proposer.shares().add({1000}, "ann", 1000);
+  const auto put = [&](const std::string& user) {
+    const PendingId id = pending.add({.request = kv::PutRequest{{{"k", std::string(1 << 20, 'v')}}},
+                                      .author = std::make_shared<Author>(Author{user})});
+    proposer.propose_write(ctx, id);
+    return id;
+  };
+  const PendingId first = put("ann");
+  for (int i = 0; i < 10; ++i) {
+    put("ann");
+  }
+  CHECK(pending.bytes() <= 6 << 20);
+  REQUIRE_FALSE(out.responses.empty());
+  CHECK(error_code(out.responses.back().body) == kv::ErrorCode::busy);
+  CHECK(std::holds_alternative<phase::Proposed>(pending.at(put("bob")).phase));
+
+  proposer.propose_write(ctx, first);
+  CHECK(pending.contains(first));  // A write that already waits keeps its place.
+}
+
 }  // namespace graftd::replica
