@@ -97,6 +97,11 @@ TEST_CASE_FIXTURE(MemberFixture, "the writes that wait for a user's share leave 
 
   proposer.propose_write(ctx, first);
   CHECK(pending.contains(first));  // A write that already waits keeps its place.
+
+  // Once the earlier writes have ended, the user's next one is accepted.
+  REQUIRE(proposer.shares().release({1000}, ctx.now.mono));
+  commit();
+  CHECK(std::holds_alternative<phase::Proposed>(pending.at(put("ann")).phase));
 }
 
 }  // namespace graftd::replica
