@@ -602,11 +602,13 @@ bool ClientBudget::has_lasting_room(std::size_t percent) const {
   return used(authenticated_sum, counter_of(MemoryUse::lasting)) <= percent_of_memory(percent);
 }
 
+// Closing an evicted connection can take longer than it takes to fill its memory again, so work
+// that can wait does so until that memory is free.
 bool ClientBudget::is_plentiful(MemoryUse use, std::size_t bytes) const {
   const bool is_within_share =
       use == MemoryUse::response ||
       large_input_bytes() + bytes <= options_.limits.memory / request_divisor;
-  return is_within_share && fits(bytes, large_percent);
+  return is_within_share && fits(used(evicted_sum, Resource::memory) + bytes, large_percent);
 }
 
 // Shared output counts by its references, because a cache may keep the rest of it indefinitely.

@@ -247,6 +247,18 @@ TEST_CASE_FIXTURE(SmallBudget, "only another user's wait evicts the largest cons
   CHECK(hog.evictions == 1);
 }
 
+TEST_CASE_FIXTURE(SmallBudget,
+                  "large responses wait until an evicted connection frees its memory") {
+  Client& hog = connect("hog");
+  Client& reader = connect("reader");
+  hog.hold(MemoryUse::lasting, 70 * mib);
+  REQUIRE(hog.evictions == 1);
+  CHECK(reader.reserve(MemoryUse::response, 4 * mib));  // The oldest one is guaranteed.
+  CHECK_FALSE(reader.reserve(MemoryUse::response, 4 * mib));
+  hog.charges.clear();
+  CHECK(reader.reserve(MemoryUse::response, 4 * mib));
+}
+
 TEST_CASE_FIXTURE(SmallBudget, "anonymous connections use free memory, and give way first") {
   Client& user = connect("alice");
   for (int i = 0; i < 3; ++i) {
