@@ -14,11 +14,12 @@ extern "C" [[gnu::weak]] int mallctl(const char* name,
 // The options that jemalloc reads when the program starts; see jemalloc(3).
 //  * narenas, oversize_threshold, lg_extent_max_active_fit: memory that one thread has freed is
 //    available to all threads and for all sizes.
-//  * dirty_decay_ms: free pages are returned within this time.
+//  * dirty_decay_ms: free pages are returned within this time. Until then, those of small objects
+//    do not serve large ones, so a client that switches between the two can hold memory twice.
 //  * thp: the kernel does not fill returned pages again in order to form transparent huge pages.
 #define GRAFTD_HEAP_OPTIONS                                     \
   "narenas:1,oversize_threshold:0,lg_extent_max_active_fit:32," \
-  "dirty_decay_ms:1000,muzzy_decay_ms:0,thp:never"
+  "dirty_decay_ms:100,muzzy_decay_ms:0,thp:never"
 // NOLINTNEXTLINE(*-avoid-non-const-global-variables): jemalloc(3) gives it this type.
 [[gnu::used]] const char* malloc_conf = GRAFTD_HEAP_OPTIONS;
 

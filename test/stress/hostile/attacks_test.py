@@ -21,16 +21,12 @@ import time
 import pytest
 
 from harness import REPOSITORY, Cluster, Node, request, run_graftd, wait_until
-from stress.hostile.attacker import plan, run_attacker, why_undelivered
+from stress.hostile.attacker import Burst, plan, run_attacker, why_undelivered
 from stress.hostile.attacks import ATTACKS, LARGE_KEYS
 from stress.hostile.legitimate import MEMORY_GAUGE, PASSWORD, PAUSE_GAUGE, Failure, metric, run_client
 
 MIB = 1 << 20
 CLIENT_MEMORY = 128 * MIB
-# The documented limit on the growth of resident memory, apart from the growth of the store.
-GROWTH_MAX = CLIENT_MEMORY * 5 // 4 + 64 * MIB
-# RLIMIT_DATA also counts memory that is mapped but not resident, so it allows more growth.
-HARD_GROWTH_MAX = 2 * GROWTH_MAX
 OPEN_FILES = 640  # About half of these are for clients.
 GAUGE_TOLERANCE = MIB
 LOG_LINES_PER_S = 250
@@ -44,8 +40,11 @@ PROCESSES = multiprocessing.get_context("fork")
 class LimitedNode(Node):
     """A node with resource limits, and the measurements that the test takes of it."""
 
-    def __init__(self, cluster, number):
+    def __init__(self, cluster, number, client_memory):
         super().__init__(cluster, number)
+        self.client_memory = client_memory
+        # The documented limit on the growth of resident memory, apart from the growth of the store.
+        self.growth_max = client_memory * 5 // 4 + 64 * MIB
         self.initial_resident = self.peak_resident = self.initial_files = self.store_growth = 0
         self.initial_gauge = self.final_gauge = None
         self.peak_time = self.exit_time = None
@@ -53,7 +52,7 @@ class LimitedNode(Node):
 
     def command(self, *extra):
         return ["prlimit", f"--nofile={OPEN_FILES}:{OPEN_FILES}",
-                *super().command("-log-format", "json", "-client-memory", f"{CLIENT_MEMORY // MIB}MiB", *extra)]
+                *super().command("-log-format", "json", "-client-memory", str(self.client_memory), *extra)]
 
     def memory(self, name):
         """Returns a field of /proc/PID/status in bytes, or 0 if the process has exited."""
@@ -73,7 +72,8 @@ class LimitedNode(Node):
         with open(f"/proc/{self.process.pid}/clear_refs", "w", encoding="ascii") as file:
             file.write("5")  # Resets VmHWM.
         self.initial_resident = self.memory("VmRSS")
-        resource.prlimit(self.process.pid, resource.RLIMIT_DATA, (self.memory("VmData") + HARD_GROWTH_MAX,) * 2)
+        # RLIMIT_DATA also counts memory that is mapped but not resident, so it allows more growth.
+        resource.prlimit(self.process.pid, resource.RLIMIT_DATA, (self.memory("VmData") + 2 * self.growth_max,) * 2)
 
     def sample(self):
         if not self.alive():
@@ -84,7 +84,7 @@ class LimitedNode(Node):
             self.peak_resident = peak
 
     def budget(self):
-        return self.initial_resident + GROWTH_MAX + self.store_growth
+        return self.initial_resident + self.growth_max + self.store_growth
 
 
 class Child:
@@ -273,16 +273,16 @@ def print_failures(failures, bursts, begin):
         print(f"{len(failures) - FAILURES_SHOWN} more failures are not shown")
 
 
-def run_attacks(options):
-    """Returns the list of failures for each subject."""
+def run_attacks(options, schedule, client_memory=CLIENT_MEMORY):
+    """Returns the list of failures for each subject. `schedule` maps the node IDs, leader first, to Bursts."""
     start = time.monotonic()
     with Cluster(3, secure=True) as cluster:
-        nodes = cluster.nodes = [LimitedNode(cluster, number) for number in range(3)]
+        nodes = cluster.nodes = [LimitedNode(cluster, number, client_memory) for number in range(3)]
         tokens = populate(cluster.start())
         leader = cluster.wait_leader()
         term = leader.status()["term"]
         targets = [leader.id] + [node.id for node in nodes if node is not leader]
-        bursts = plan(random.Random(options.seed), options.only or list(ATTACKS), targets, options.seconds)
+        bursts = schedule(targets)
         print(f"the leader is {leader} in term {term}", flush=True)
         begin, bursts, tallies, observations = attack_cluster(cluster, tokens, term, bursts)
         checks = {
@@ -316,10 +316,22 @@ def outcome(options):
     if options.only:
         command += f" --only={','.join(options.only)}"
     print(f"To repeat this schedule: {command}", flush=True)
-    return run_attacks(options)
+    names = options.only or list(ATTACKS)
+    return run_attacks(options, lambda targets: plan(random.Random(options.seed), names, targets, options.seconds))
 
 
 @pytest.mark.serial
 @pytest.mark.parametrize("subject", ["nodes", "logs", "attacks", "client"])
 def test_the_attacks_cause_no_failure(outcome, subject):
     assert not outcome[subject]
+
+
+@pytest.mark.serial
+@pytest.mark.parametrize("client_memory, streams_end_s", [(CLIENT_MEMORY, 7), (512 * MIB, 4.1)],
+                         ids=["evicted", "closed"])
+def test_large_responses_do_not_add_to_the_memory_of_streams_that_end(options, client_memory, streams_end_s):
+    """Small objects fill the memory for clients. They take time to free, and their pages do not fit large buffers."""
+    def schedule(targets):
+        return [Burst("surplus_streams", "reader", targets[0], ["127.0.0.7"], 0, streams_end_s),
+                Burst("unread_ranges", "reader", targets[0], ["127.0.0.1"], 4, 7)]
+    assert not any(run_attacks(options, schedule, client_memory).values())
