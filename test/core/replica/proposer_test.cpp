@@ -95,8 +95,9 @@ TEST_CASE_FIXTURE(MemberFixture, "the writes that wait for a user's share leave 
   CHECK(error_code(out.responses.back().body) == kv::ErrorCode::busy);
   CHECK(std::holds_alternative<phase::Proposed>(pending.at(put("bob")).phase));
 
+  // Unless there is backpressure, a write that already waits keeps its place.
   proposer.propose_write(ctx, first);
-  CHECK(pending.contains(first));  // A write that already waits keeps its place.
+  CHECK(pending.contains(first));
 
   // Once the earlier writes have ended, the user's next one is accepted.
   REQUIRE(proposer.shares().release({1000}, ctx.now.mono));

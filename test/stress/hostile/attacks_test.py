@@ -312,7 +312,8 @@ def run_attacks(options, schedule, client_memory=CLIENT_MEMORY):
 def outcome(options):
     unknown = set(options.only) - ATTACKS.keys()
     assert not unknown, f"the attacks are {', '.join(ATTACKS)}"
-    command = f"pytest test/stress/hostile/attacks_test.py --seed={options.seed} --seconds={options.seconds:g}"
+    command = "pytest test/stress/hostile/attacks_test.py -k no_failure"
+    command += f" --seed={options.seed} --seconds={options.seconds:g}"
     if options.only:
         command += f" --only={','.join(options.only)}"
     print(f"To repeat this schedule: {command}", flush=True)
