@@ -98,9 +98,9 @@ def check_largest_object(server):
 
 
 @contextlib.contextmanager
-def ready_server(cluster, kind):
+def ready_server(cluster, kind, *flags):
     begin = time.monotonic()
-    with ApiServer(cluster, *SERVER_FLAGS[kind]) as server:
+    with ApiServer(cluster, *SERVER_FLAGS[kind], *flags) as server:
         wait_until("a ready API server", server.is_ready, 180, 0.2)
         print(f"{kind}: ready after {time.monotonic() - begin:.1f} s")
         yield server
@@ -206,7 +206,8 @@ def check_secrets(cluster, size):
         create_secrets(server, names)
         print(f"{len(names)} Secrets with {size >> 20} MiB in {time.monotonic() - begin:.1f} s")
     for number, kind in enumerate(SERVER_FLAGS):
-        with ready_server(cluster, kind) as server:
+        # The list can take longer than ApiServer's interval, and a compaction would make its next page expire.
+        with ready_server(cluster, kind, "--etcd-compaction-interval=0") as server:
             assert server.list_secrets() == names
             status, unpaged = server.request("GET", SECRETS, accept=METADATA_LIST)
             assert status == 200, unpaged
