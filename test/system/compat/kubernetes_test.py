@@ -206,7 +206,7 @@ def check_secrets(cluster, size):
         create_secrets(server, names)
         print(f"{len(names)} Secrets with {size >> 20} MiB in {time.monotonic() - begin:.1f} s")
     for number, kind in enumerate(SERVER_FLAGS):
-        # The list can take longer than ApiServer's interval, and a compaction would make its next page expire.
+        # Listing can outlast the 10 s between compactions, and a compaction expires the continue token.
         with ready_server(cluster, kind, "--etcd-compaction-interval=0") as server:
             assert server.list_secrets() == names
             status, unpaged = server.request("GET", SECRETS, accept=METADATA_LIST)
