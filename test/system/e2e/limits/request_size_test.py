@@ -24,6 +24,7 @@ def follower_of(cluster):
 
 
 class RequestSizeTest(unittest.TestCase):
+    @pytest.mark.serial  # With a sanitizer on shared cores, a request of this size outlasts the election timeout.
     def test_a_request_of_the_full_size_is_accepted_however_it_is_divided(self):
         with Cluster(3) as cluster:
             node = follower_of(cluster)

@@ -7,6 +7,8 @@ import socket
 import tempfile
 import unittest
 
+import pytest
+
 from harness import Vizor, request, run_graftd, wait_until
 
 ELECTED = "cluster S1 S2 S3\ntimeout S1\nstabilize\n"
@@ -70,6 +72,7 @@ class Lessons(unittest.TestCase):
             lesson.symlink_to(private)
             self.assertEqual(vizor.get_json("/api/lessons")["file"], ELECTED)
 
+    @pytest.mark.serial  # With a sanitizer, the last script needs a whole core to reach 4 MiB within the 5 s.
     def test_a_harmful_script_ends_only_its_own_replay(self):
         with Vizor(self.directory, "lessons") as vizor:
             for script, line, message in (
