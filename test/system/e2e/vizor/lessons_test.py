@@ -72,7 +72,7 @@ class Lessons(unittest.TestCase):
             lesson.symlink_to(private)
             self.assertEqual(vizor.get_json("/api/lessons")["file"], ELECTED)
 
-    @pytest.mark.serial  # With a sanitizer, the last script needs a whole core to reach 4 MiB within the 5 s.
+    @pytest.mark.serial  # With a sanitizer on shared cores, the last script times out before it reaches 4 MiB.
     def test_a_harmful_script_ends_only_its_own_replay(self):
         with Vizor(self.directory, "lessons") as vizor:
             for script, line, message in (
