@@ -1,20 +1,20 @@
 #include "cmd/etcd/config_file.hpp"
 
+#include "cmd/cli/parsing/config_file.hpp"
 #include "cmd/cli/parsing/usage_error.hpp"
+#include "net/encoding/text.hpp"
 
 #include <fmt/format.h>
 
-#include <cerrno>
-#include <fstream>
+#include <algorithm>
+#include <cmath>
+#include <limits>
 #include <map>
 #include <stdexcept>
-#include <system_error>
 #include <yaml-cpp/yaml.h>
 
 namespace graftd::etcdmain {
 namespace {
-
-constexpr std::size_t config_bytes_max = 1 << 20;
 
 // Returns the entries of a mapping by their lowercase keys, including those that it merges with
 // "<<". Of two equal keys, the later one counts.
@@ -48,12 +48,28 @@ std::string value_text(const YAML::Node& value, const std::string& origin) {
   std::string list;
   for (const auto& item : value) {
     // Aliases can make a list much longer than the file.
-    if (value.IsMap() || !item.IsScalar() || list.size() > config_bytes_max) {
+    if (value.IsMap() || !item.IsScalar() || list.size() > cli::config_bytes_max) {
       throw cli::UsageError(origin + " must be a value or a short list of values");
     }
     list += (list.empty() ? "" : ",") + item.Scalar();
   }
   return list;
+}
+
+// etcd converts its file to JSON first. It therefore accepts Go's integers, and also any whole
+// number with a fraction or an exponent, such as 8.589934592e+09.
+std::optional<std::int64_t> yaml_integer(std::string text) {
+  if (const std::optional<std::int64_t> integer = parse_go_integer(text)) {
+    return integer;
+  }
+  std::erase(text, '_');
+  double number = 0;
+  if (!YAML::convert<double>::decode(YAML::Node(text), number) || number != std::trunc(number) ||
+      number < -0x1p63 || number >= 0x1p64) {
+    return std::nullopt;
+  }
+  return number < 0x1p63 ? static_cast<std::int64_t>(number)
+                         : std::numeric_limits<std::int64_t>::max();
 }
 
 void set_from_yaml(const Flag& flag,
@@ -67,9 +83,12 @@ void set_from_yaml(const Flag& flag,
   if (bool is_true = false;
       flag.type == FlagType::boolean && YAML::convert<bool>::decode(value, is_true)) {
     text = is_true ? "true" : "false";
-  } else if (flag.type == FlagType::duration &&
-             text.find_first_not_of("0123456789") == std::string::npos) {
-    text += "ns";
+  }
+  const std::optional<std::int64_t> number = yaml_integer(text);
+  if (number && flag.type == FlagType::integer) {
+    text = std::to_string(*number);
+  } else if (number && flag.type == FlagType::duration) {
+    text = fmt::format("{}ns", std::max<std::int64_t>(*number, 0));
   }
   settings.set(flag, text, origin);
 }
@@ -129,15 +148,11 @@ Settings parse_config(const std::string& yaml) {
 
 Settings read_config_file(const std::string& path) {
   try {
-    std::string yaml(config_bytes_max + 1, '\0');
-    std::ifstream file(path, std::ios::binary);
-    file.read(yaml.data(), static_cast<std::streamsize>(yaml.size()));
-    if (!file.eof()) {
-      throw cli::UsageError(file ? "the file exceeds 1 MiB"
-                                 : std::generic_category().message(errno));
+    const auto yaml = net::read_bytes(path, cli::config_bytes_max);
+    if (!yaml) {
+      throw cli::UsageError("the file " + yaml.error());
     }
-    yaml.resize(static_cast<std::size_t>(file.gcount()));
-    return parse_config(yaml);
+    return parse_config(*yaml);
   } catch (const std::runtime_error& error) {
     throw cli::UsageError(fmt::format("--config-file {}: {}", path, error.what()));
   }

@@ -7,9 +7,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cerrno>
+#include <charconv>
 #include <chrono>
-#include <cstdlib>
+#include <limits>
 #include <set>
 #include <variant>
 
@@ -27,17 +27,12 @@ bool parse_boolean(const std::string& origin, const std::string& text) {
   return is_true;
 }
 
-// Like Go, accepts octal and hexadecimal numbers, and underscores between digits.
 std::int64_t parse_integer(const std::string& origin, const std::string& text) {
-  std::string digits = text;
-  std::erase(digits, '_');
-  char* end = nullptr;
-  errno = 0;
-  const std::int64_t value = std::strtoll(digits.c_str(), &end, 0);
-  if (digits.empty() || *end != '\0' || errno != 0) {
+  const std::optional<std::int64_t> value = parse_go_integer(text);
+  if (!value) {
     throw cli::UsageError(fmt::format("{}: \"{}\" is not a 64-bit integer", origin, text));
   }
-  return value;
+  return *value;
 }
 
 Urls parse_urls(const std::string& origin, const std::string& text) {
@@ -116,6 +111,30 @@ void Settings::set_feature_gates(const std::string& origin) {
       given_[flag] = parse_boolean(origin, gate.substr(gate.find('=') + 1)) ? "true" : "false";
     }
   }
+}
+
+std::optional<std::int64_t> parse_go_integer(const std::string& text) {
+  std::string lowercase = to_lowercase(text);
+  std::erase(lowercase, '_');
+  std::string_view digits = lowercase;
+  const bool is_negative = digits.starts_with('-');
+  digits.remove_prefix(is_negative || digits.starts_with('+') ? 1 : 0);
+  int base = digits.starts_with('0') ? 8 : 10;
+  for (const auto& [prefix, its_base] : {std::pair("0b", 2), {"0o", 8}, {"0x", 16}}) {
+    if (digits.starts_with(prefix)) {
+      base = its_base;
+      digits.remove_prefix(2);
+      break;
+    }
+  }
+  constexpr std::uint64_t largest = std::numeric_limits<std::int64_t>::max();
+  std::uint64_t magnitude = 0;
+  const char* last = digits.data() + digits.size();
+  const auto [end, error] = std::from_chars(digits.data(), last, magnitude, base);
+  if (error != std::errc() || end != last || (is_negative && magnitude > largest + 1)) {
+    return std::nullopt;
+  }
+  return static_cast<std::int64_t>(is_negative ? -magnitude : std::min(magnitude, largest));
 }
 
 Duration parse_go_duration(const std::string& origin, const std::string& text) {

@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -38,6 +39,11 @@ class Settings : public FlagValues {
 
   std::map<std::string, std::string> given_;
 };
+
+// Parses an integer in Go's notation, which has the prefixes 0b, 0o, 0 and 0x, and underscores.
+// Some of etcd's settings are unsigned, so a number that fits only that type gives the largest
+// result.
+std::optional<std::int64_t> parse_go_integer(const std::string& text);
 
 // Parses a duration in Go's notation. Throws a cli::UsageError that begins with `origin`.
 Duration parse_go_duration(const std::string& origin, const std::string& text);

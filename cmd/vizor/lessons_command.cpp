@@ -4,19 +4,16 @@
 #include "cmd/subcommands.hpp"
 #include "cmd/vizor/replay_process.hpp"
 #include "cmd/vizor/vizor_log.hpp"
+#include "net/encoding/text.hpp"
 #include "viz/server/server.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/signal_set.hpp>
 #include <fmt/format.h>
 
-#include <cerrno>
-#include <filesystem>
-#include <fstream>
 #include <iostream>
 #include <optional>
 #include <stdexcept>
-#include <system_error>
 
 // `graftd vizor lessons`: a vizor without a cluster, whose web UI opens on the Raft lessons.
 
@@ -37,38 +34,22 @@ HostPort parse_lessons_address(const std::string& flag) {
   return address;
 }
 
-std::string read_lesson_file(const std::string& path) {
-  std::error_code error;
-  const std::uintmax_t size = std::filesystem::file_size(path, error);
-  if (!error && size > viz::server::script_bytes_max) {
-    throw std::runtime_error(fmt::format("{} has {} bytes, but a lesson can have at most {}",
-                                         path,
-                                         size,
-                                         viz::server::script_bytes_max));
-  }
-  std::string text(error ? 0 : size, '\0');
-  if (!error && !std::ifstream(path).read(text.data(), static_cast<std::streamsize>(size))) {
-    error.assign(errno, std::generic_category());
-  }
-  if (error) {
-    throw std::runtime_error(fmt::format("cannot read {}: {}", path, error.message()));
-  }
-  return text;
-}
-
 // The file is read only once. It may lie where another user can replace it with a link to a private
 // file, which the server would then send to anyone on this machine.
 std::optional<std::string> load_lesson(const std::string& path) {
   if (path.empty()) {
     return std::nullopt;
   }
-  std::string script = read_lesson_file(path);
-  const viz::server::ReplayOutcome outcome = replay_in_child(script, {});
+  const auto script = net::read_bytes(path, viz::server::script_bytes_max).and_then(net::to_text);
+  if (!script) {
+    throw std::runtime_error(fmt::format("{} {}", path, script.error()));
+  }
+  const viz::server::ReplayOutcome outcome = replay_in_child(*script, {});
   if (!outcome) {
     const viz::server::ReplayError& error = outcome.error();
     throw std::runtime_error(fmt::format("{}:{}: {}", path, error.line, error.message));
   }
-  return script;
+  return *script;
 }
 
 int serve_lessons(const HostPort& address, const std::string& file) {

@@ -2,6 +2,7 @@
 
 #include "cmd/cli/parsing/command.hpp"
 #include "net/auth/password_hash.hpp"
+#include "net/encoding/text.hpp"
 #include "store/files/file_lock.hpp"
 #include "store/files/private_file.hpp"
 #include "viz/server/tokens.hpp"
@@ -42,6 +43,9 @@ std::string replace_token_line(const std::string& path,
   const std::optional<std::string> text =
       std::filesystem::exists(path) ? viz::server::read_token_file(path) : "";
   const viz::server::TokenList list = viz::server::parse_tokens(text.value_or(""));
+  if (!list.is_text && list.tokens.empty()) {
+    throw std::runtime_error(fmt::format("{} was not changed: it {}", path, net::not_text_error));
+  }
   if (!text || (list.tokens.empty() && list.first_invalid_line > 0)) {
     throw std::runtime_error(path + " is not a readable token file; it was not changed");
   }

@@ -1,6 +1,7 @@
 #include "net/rest/body_parser.hpp"
 
 #include "core/text/host_port.hpp"
+#include "net/encoding/text.hpp"
 
 #include <boost/json/basic_parser_impl.hpp>
 #include <fmt/format.h>
@@ -180,6 +181,7 @@ http::Response pair_too_large_error(const Limits& limits) {
 
 std::variant<std::vector<kv::PutOp>, http::Response> parse_pairs(std::string_view body,
                                                                  const Limits& limits) {
+  body = net::skip_byte_order_mark(body);
   json::basic_parser<PairsHandler> parser(json::parse_options{}, limits);
   error_code ec;
   const std::size_t size = parser.write_some(false, body.data(), body.size(), ec);
@@ -187,6 +189,9 @@ std::variant<std::vector<kv::PutOp>, http::Response> parse_pairs(std::string_vie
     return *std::move(parser.handler().rejection);
   }
   if (ec || size != body.size()) {
+    if (!net::is_text(body)) {
+      return http::bad_request(fmt::format("the body {}", net::not_text_error));
+    }
     return http::bad_request("the body is not valid JSON at byte " + std::to_string(size) +
                              "; it must be an object of strings like {\"user\":\"kj\"}");
   }

@@ -3,6 +3,7 @@
 #include "core/text/json_writer.hpp"
 #include "net/encoding/base64.hpp"
 #include "net/encoding/json_size.hpp"
+#include "net/encoding/text.hpp"
 #include "net/rest/idempotency_key.hpp"
 #include "net/rest/inspection.hpp"
 #include "net/rest/key_value_json.hpp"
@@ -295,8 +296,11 @@ ParseResult parse_txn_request(const RouteRequest& input) {
                     input.limits.pairs_max));
   }
   boost::system::error_code ec;
-  json::value body = json::parse(input.http_request.body, ec);
+  json::value body = json::parse(net::skip_byte_order_mark(input.http_request.body), ec);
   if (ec) {
+    if (!net::is_text(input.http_request.body)) {
+      return http::bad_request(fmt::format("the body {}", net::not_text_error));
+    }
     return http::bad_request("the body is not valid JSON; example transaction: " +
                              std::string(txn_example));
   }

@@ -4,6 +4,7 @@
 #include "core/time/time_format.hpp"
 #include "net/auth/auth_edits.hpp"
 #include "net/encoding/base64.hpp"
+#include "net/encoding/text.hpp"
 #include "net/rest/responses.hpp"
 #include "net/rest/route_request.hpp"
 
@@ -30,7 +31,7 @@ class AuthBodyReader {
  public:
   explicit AuthBodyReader(const std::string& body) {
     boost::system::error_code ec;
-    json::value value = json::parse(body, ec);
+    json::value value = json::parse(net::skip_byte_order_mark(body), ec);
     is_valid_ = value.is_object();
     if (is_valid_) {
       unread_ = std::move(value.get_object());

@@ -2,10 +2,12 @@
 
 #include "net/auth/password_hash.hpp"
 #include "net/encoding/base64.hpp"
+#include "net/encoding/text.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <stdexcept>
 #include <utility>
 
 namespace graftd::viz::server {
@@ -27,6 +29,10 @@ Authenticator::Authenticator(std::string token_file,
       now_us_(now_us),
       minute_start_us_(now_us),
       file_text_(read_token_file(token_file_)) {
+  if (const TokenList list = parse_tokens(file_text_.value_or(""));
+      !list.is_text && list.tokens.empty()) {
+    throw std::runtime_error(fmt::format("{} {}", token_file_, net::not_text_error));
+  }
   set_port(port);
   load_tokens();
 }
@@ -63,10 +69,11 @@ void Authenticator::load_tokens() {
     logger_(LogNotice::warning("token file is missing or unreadable", {{"file", token_file_}}));
   }
   if (list.first_invalid_line > 0) {
-    logger_(LogNotice::warning("ignoring invalid line in token file",
-                               {{"file", token_file_},
-                                {"line", static_cast<std::uint64_t>(list.first_invalid_line)},
-                                {"hint", "use NAME PERMISSION SHA256"}}));
+    logger_(LogNotice::warning(
+        "ignoring invalid line in token file",
+        {{"file", token_file_},
+         {"line", static_cast<std::uint64_t>(list.first_invalid_line)},
+         {"hint", list.is_text ? "use NAME PERMISSION SHA256" : "save the file as UTF-8"}}));
   }
   if (std::ranges::none_of(tokens_, [](const Token& token) {
         return permits(token.permission, Permission::view);

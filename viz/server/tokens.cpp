@@ -1,10 +1,11 @@
 #include "viz/server/tokens.hpp"
 
+#include "net/encoding/text.hpp"
+
 #include <fmt/format.h>
 
 #include <array>
 #include <filesystem>
-#include <fstream>
 #include <sstream>
 
 namespace graftd::viz::server {
@@ -56,7 +57,9 @@ TokenList parse_tokens(const std::string& text) {
   std::istringstream lines(text);
   std::string line;
   for (std::size_t line_number = 1; std::getline(lines, line); ++line_number) {
-    std::istringstream fields(line.substr(0, line.find('#')));
+    line = line.substr(0, line.find('#'));
+    list.is_text = list.is_text && net::is_text(line);
+    std::istringstream fields(line);
     Token token;
     std::string permission;
     std::string extra;
@@ -73,15 +76,12 @@ TokenList parse_tokens(const std::string& text) {
 }
 
 std::optional<std::string> read_token_file(const std::string& path) {
-  std::error_code error;
-  const std::uintmax_t size = std::filesystem::file_size(path, error);
-  if (error || size > token_file_bytes_max) {
+  // Opening a pipe could block the event loop.
+  if (std::error_code ignored; !std::filesystem::is_regular_file(path, ignored)) {
     return std::nullopt;
   }
-  const std::ifstream file(path);
-  std::ostringstream text;
-  text << file.rdbuf();
-  return file ? std::optional(text.str()) : std::nullopt;
+  const auto bytes = net::read_bytes(path, token_file_bytes_max);
+  return bytes ? std::optional(std::string(net::skip_byte_order_mark(*bytes))) : std::nullopt;
 }
 
 }  // namespace graftd::viz::server

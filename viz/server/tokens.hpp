@@ -50,13 +50,14 @@ struct TokenList {
   // The 1-based number of the first line that is not a token, a comment or blank; 0 if there is
   // none.
   std::size_t first_invalid_line = 0;
+  bool is_text = true;  // False if a line is not UTF-8 outside its comment.
 };
 
 // Parses the contents of a token file: one "NAME PERMISSION SHA256" per line, with comments
 // starting at '#'. Invalid lines are skipped, and the first one is reported in the result.
 TokenList parse_tokens(const std::string& text);
-// Returns the contents of the token file at `path`, or nullopt if it is unreadable, not a regular
-// file, or larger than 1 MiB.
+// Returns the contents of the token file at `path` without a byte order mark, or nullopt if it is
+// unreadable, not a regular file, or larger than 1 MiB.
 std::optional<std::string> read_token_file(const std::string& path);
 
 }  // namespace graftd::viz::server

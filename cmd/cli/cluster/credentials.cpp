@@ -1,6 +1,7 @@
 #include "cmd/cli/cluster/credentials.hpp"
 
 #include "cmd/cli/parsing/command.hpp"
+#include "net/encoding/text.hpp"
 #include "net/encoding/url_userinfo.hpp"
 #include "net/tls/certificates.hpp"
 
@@ -104,6 +105,7 @@ void resolve_etcdctl_flags(CredentialFlags& flags,
 }
 
 std::string read_password(const Streams& streams, const std::string& user) {
+  constexpr std::size_t line_bytes_max = 4096;
   termios saved{};
   const bool is_terminal = !streams.in_is_redirected && ::tcgetattr(STDIN_FILENO, &saved) == 0;
   if (is_terminal) {
@@ -112,12 +114,24 @@ std::string read_password(const Streams& streams, const std::string& user) {
     ::tcsetattr(STDIN_FILENO, TCSAFLUSH, &no_echo);
     streams.err << "Password for " << user << ": " << std::flush;
   }
-  std::string password;
-  std::getline(streams.in, password);
+  std::string line;
+  for (char c = 0; line.size() <= line_bytes_max && streams.in.get(c) && c != '\n';) {
+    line += c;
+  }
   if (is_terminal) {
     ::tcsetattr(STDIN_FILENO, TCSANOW, &saved);
   }
-  return password;
+  if (line.size() > line_bytes_max) {
+    throw UsageError("the password exceeds 4 KiB");
+  }
+  if (line.ends_with('\r')) {
+    line.pop_back();
+  }
+  const auto password = net::to_text(line);
+  if (!password) {
+    throw UsageError("the password " + password.error());
+  }
+  return *password;
 }
 
 std::string resolve_token(const CredentialFlags& flags,
@@ -126,10 +140,11 @@ std::string resolve_token(const CredentialFlags& flags,
   if (flags.token_file.empty() || token != env_token.value_or("")) {
     return token.empty() ? "" : checked_token("-token", token);
   }
-  const std::optional<std::string> text = tls::read_small_file(flags.token_file);
+  constexpr std::size_t file_bytes_max = 64 << 10;
+  const auto text = net::read_bytes(flags.token_file, file_bytes_max).and_then(net::to_text);
   if (!text) {
     // The message omits the path, which may be a token passed to the wrong flag.
-    throw UsageError("-token-file: file not found");
+    throw UsageError("-token-file: the file " + text.error());
   }
   return checked_token("-token-file", *text);
 }

@@ -54,7 +54,8 @@ void resolve_etcdctl_flags(CredentialFlags& flags,
                            std::string& endpoints,
                            const Environment& environment);
 
-// Reads a password from `streams.in`, with a prompt and without echo if that is a terminal.
+// Reads a password from `streams.in`, with a prompt and without echo if that is a terminal. Removes
+// only a byte order mark and the line end. Throws UsageError if the line is not UTF-8 or too long.
 std::string read_password(const Streams& streams, const std::string& user);
 
 // Returns the authentication token from -token, else from the file named by -token-file, else

@@ -1,7 +1,8 @@
 #pragma once
 
-#include <iosfwd>
+#include <cstddef>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace graftd::cli {
@@ -13,14 +14,15 @@ struct Setting {
   std::string location;  // For error messages: "line 3 of /etc/graftd/node0.conf".
 };
 
-// Reads the configuration file at `path` and returns its settings in file order. Each line has the
-// form `name = value`, and the value may be in double quotes. Empty lines are ignored, and a '#' at
-// the start of a line or after a blank begins a comment. Throws UsageError if the file cannot be
-// read or a line is malformed. Does not check that the names are known flags.
+// The size limit of a configuration file, also of etcd's.
+constexpr std::size_t config_bytes_max = 1 << 20;
+
+// Returns the settings in `text`, in order. Each line has the form `name = value`, and the value
+// may be in single or double quotes. Empty lines are ignored. A '#' at the start of a line or after
+// a blank begins a comment, which need not be UTF-8. `path` is used only in locations. Throws
+// UsageError if a line is malformed. Does not check that the names are known flags.
+std::vector<Setting> parse_settings(std::string_view text, const std::string& path);
+// Returns the settings in the file at `path`. Also throws UsageError if the file cannot be read.
 std::vector<Setting> read_settings(const std::string& path);
-// Parses a configuration file (lines of `name = value`) from `in` and returns its settings in
-// order. `path` is used only in locations and error messages. Throws UsageError if a line is
-// malformed.
-std::vector<Setting> read_settings(std::istream& in, const std::string& path);
 
 }  // namespace graftd::cli

@@ -1,5 +1,6 @@
 #include "cmd/cli/parsing/flag_values.hpp"
 
+#include "core/text/ascii.hpp"
 #include "core/time/timestamp.hpp"
 #include "net/loop/clock.hpp"
 
@@ -81,10 +82,10 @@ std::string_view suggest_size_unit(std::string_view text) {
   constexpr std::array<std::pair<char, std::string_view>, 3> units = {
       {{'k', "KiB"}, {'m', "MiB"}, {'g', "GiB"}}};
   const std::size_t letter_pos = text.find_first_not_of(' ');
-  const std::string_view suffix = text.substr(std::min(letter_pos + 1, text.size()));
+  const std::string suffix =
+      to_lower(std::string(text.substr(std::min(letter_pos + 1, text.size()))));
   const bool is_unit =
-      letter_pos != std::string_view::npos &&
-      (suffix.empty() || suffix == "b" || suffix == "B" || suffix == "ib" || suffix == "iB");
+      letter_pos != std::string_view::npos && (suffix.empty() || suffix == "b" || suffix == "ib");
   for (const auto& [initial, unit] : units) {
     if (is_unit && (text[letter_pos] | 0x20) == initial) {
       return unit;
@@ -169,8 +170,9 @@ net::ListenAddress parse_listen_address_flag(std::string_view flag, std::string_
 }
 
 bool parse_boolean_flag(std::string_view flag, std::string_view text) {
-  const bool is_true = text == "1" || text == "true" || text == "yes" || text == "on";
-  if (!is_true && text != "0" && text != "false" && text != "no" && text != "off") {
+  const std::string word = to_lower(std::string(text));
+  const bool is_true = word == "1" || word == "true" || word == "yes" || word == "on";
+  if (!is_true && word != "0" && word != "false" && word != "no" && word != "off") {
     throw UsageError(
         fmt::format("{} takes a boolean: \"{}\" is neither true nor false", flag, text));
   }
@@ -214,9 +216,9 @@ std::uint64_t parse_size(const std::string& flag,
                          std::uint64_t max,
                          std::uint64_t min) {
   constexpr std::array<std::pair<std::string_view, int>, 3> units = {
-      {{"KiB", 10}, {"MiB", 20}, {"GiB", 30}}};
+      {{"kib", 10}, {"mib", 20}, {"gib", 30}}};
   for (const auto& [unit, shift] : units) {
-    if (text.ends_with(unit)) {
+    if (to_lower(text).ends_with(unit)) {
       const std::string number = text.substr(0, text.size() - unit.size());
       try {
         return parse_count(flag, number, max >> shift, ((min - 1) >> shift) + 1) << shift;

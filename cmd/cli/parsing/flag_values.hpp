@@ -59,8 +59,8 @@ std::string format_endpoints(const std::vector<HostPort>& endpoints);
 // Parses the value of `flag` with net::parse_listen_address(). Throws UsageError if it is invalid.
 net::ListenAddress parse_listen_address_flag(std::string_view flag, std::string_view text);
 
-// Parses the value of `flag` as 1, true, yes or on, or their opposites. Throws UsageError
-// otherwise.
+// Parses the value of `flag` as 1, true, yes or on, or their opposites, in any case. Throws
+// UsageError otherwise.
 bool parse_boolean_flag(std::string_view flag, std::string_view text);
 
 // Splits `text` at commas. Removes the whitespace around each item, and omits empty items.

@@ -6,6 +6,7 @@
 #include "cmd/node/options/sizing.hpp"
 #include "core/base/ensure.hpp"
 #include "core/kv/quota/quota.hpp"
+#include "core/text/ascii.hpp"
 #include "net/encoding/url_userinfo.hpp"
 
 #include <fmt/format.h>
@@ -111,7 +112,7 @@ Field disk_reserve(replica::Options& replica) {
 // ---- Parsers of single settings ----
 
 Duration parse_login_ttl(const std::string& name, const std::string& text) {
-  const Duration ttl = cli::parse_duration_flag(name, text);
+  const Duration ttl = cli::parse_duration_flag(name, to_lower(text));
   if (ttl < auth::login_ttl_min || ttl > auth::login_ttl_max) {
     throw cli::UsageError(fmt::format("{}: {} is not between 5s and 8760h", name, text));
   }
@@ -170,7 +171,7 @@ void set_preset(const Value& value, replica::Options& replica) {
 
 void set_auto_compaction(const Value& value, replica::Options& replica) {
   constexpr std::string_view revisions_suffix = "rev";
-  const std::string& text = value.text;
+  const std::string text = to_lower(value.text);
   replica.history_retention = {};
   if (text.ends_with(revisions_suffix)) {
     const std::string count = text.substr(0, text.size() - revisions_suffix.size());

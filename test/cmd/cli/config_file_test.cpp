@@ -7,7 +7,6 @@
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
-#include <sstream>
 #include <string>
 #include <vector>
 
@@ -18,10 +17,7 @@ using namespace graftd;
 
 namespace {
 
-std::vector<Setting> parse_text(const std::string& text) {
-  std::istringstream in(text);
-  return read_settings(in, "x.conf");
-}
+std::vector<Setting> parse_text(const std::string& text) { return parse_settings(text, "x.conf"); }
 
 struct TempConfigFile {
   explicit TempConfigFile(const std::string& text) {
@@ -86,6 +82,10 @@ TEST_CASE("a comment may follow a value, and a value may contain #") {
   CHECK(parse_value("events = /tmp/a#b") == "/tmp/a#b");
   CHECK(parse_value("events = \"/tmp/a #b\" # c") == "/tmp/a #b");
   CHECK(parse_value("events = # none") == "");
+  CHECK(parse_value("events = '/tmp/a #b' # it's c") == "/tmp/a #b");
+  CHECK(parse_value("events = /tmp/ada's # c") == "/tmp/ada's");
+  CHECK(parse_value("events = \"'a'\"") == "'a'");
+  CHECK(parse_value("# caf\xe9\nevents = a # caf\xe9") == "a");
 }
 
 TEST_CASE("the command line and the environment take precedence over the file") {
@@ -127,12 +127,12 @@ TEST_CASE("an error in the file is reported with its line number") {
   CHECK(config_error("config = x").ends_with("put all settings in this file"));
   CHECK(config_error("chaos = perhaps").find("neither true nor false") != std::string::npos);
   CHECK_THROWS_WITH_AS(read_settings("/nowhere/x.conf"),
-                       "-config: cannot read /nowhere/x.conf: No such file or directory",
+                       "-config: /nowhere/x.conf cannot be read: No such file or directory",
                        UsageError);
   CHECK_THROWS_AS(read_settings("/tmp"), UsageError);
   CHECK(usage_error({"node", "-config", "/nowhere/x.conf"}).ends_with("No such file or directory"));
-  CHECK(usage_error({"node", "-config", "/tmp"}).starts_with("-config: cannot read /tmp"));
-  CHECK(usage_error({"node", "-config="}).starts_with("-config: cannot read"));
+  CHECK(usage_error({"node", "-config", "/tmp"}) == "-config: /tmp cannot be read: Is a directory");
+  CHECK(usage_error({"node", "-config="}).ends_with("No such file or directory"));
   CHECK(config_error("chaos =").find("neither true nor false") != std::string::npos);
   CHECK(config_error("\nheartbeat = 1").find(" (set in line 2 of /") != std::string::npos);
   CHECK(config_error("haddr = bad").find(" (set in line 1 of /") != std::string::npos);

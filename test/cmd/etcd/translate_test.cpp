@@ -209,6 +209,34 @@ TEST_CASE("a restriction that only etcd's YAML file can express is not dropped")
   CHECK(parse_config("auth-token:").auth_token == "simple");
 }
 
+TEST_CASE("the YAML file takes a whole number in every notation that etcd takes") {
+  for (const std::string number : {"1000000",
+                                   "+1000000",
+                                   "1_000_000",
+                                   "1e+06",
+                                   "1E6",
+                                   "1.0e6",
+                                   "1000000.",
+                                   "1_000.0e3",
+                                   ".1e7",
+                                   "0xF4240",
+                                   "0o3641100",
+                                   "03641100",
+                                   "0b11110100001001000000"}) {
+    CAPTURE(number);
+    const Settings settings = parse_config("quota-backend-bytes: " + number +
+                                           "\nwatch-progress-notify-interval: " + number);
+    CHECK(settings.given() == Variables{{"quota-backend-bytes", "1000000"},
+                                        {"watch-progress-notify-interval", "1000000ns"}});
+  }
+  CHECK(parse_config("max-txn-ops: 089").given().at("max-txn-ops") == "89");
+  CHECK_NOTHROW(parse_config("snapshot-count: 18446744073709551615\ngrpc-keepalive-interval: -1"));
+  for (const std::string number : {"1.5", "1e-3", "1e30", ".inf", ".nan", "0x", "ten"}) {
+    CAPTURE(number);
+    CHECK_THROWS_AS(parse_config("quota-backend-bytes: " + number), cli::UsageError);
+  }
+}
+
 TEST_CASE("a discovery flag is refused only for a directory without data") {
   const test::ScratchDirectory scratch;
   const Words arguments = {"--discovery-srv=a", "--data-dir=" + scratch / "data"};

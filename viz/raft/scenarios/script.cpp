@@ -1,12 +1,12 @@
 #include "viz/raft/scenarios/script.hpp"
 
+#include "net/encoding/text.hpp"
+
 #include <utility>
 
 namespace graftd::scenarios {
 
 namespace {
-
-constexpr std::string_view byte_order_mark = "\xEF\xBB\xBF";
 
 bool is_prose(std::string_view line) {
   return line.empty() || line.front() == '#' || (line.front() >= 'A' && line.front() <= 'Z');
@@ -31,9 +31,7 @@ std::string_view trim(std::string_view text) {
 }
 
 Script parse_script(std::string_view text) {
-  if (text.starts_with(byte_order_mark)) {
-    text.remove_prefix(byte_order_mark.size());
-  }
+  text = net::skip_byte_order_mark(text);
   Script script;
   Block block;
   bool is_in_output = false;

@@ -1,5 +1,7 @@
 #include "viz/server/ingest/json_splitter.hpp"
 
+#include "net/encoding/text.hpp"
+
 #include <algorithm>
 
 namespace graftd::viz::ingest {
@@ -64,11 +66,7 @@ bool skip_control_sequence(std::string_view& line) {
 }  // namespace
 
 JsonSplitter::JsonSplitter(std::string_view body, std::size_t element_bytes_max)
-    : input_(body), element_bytes_max_(element_bytes_max) {
-  constexpr std::string_view byte_order_mark = "\xef\xbb\xbf";
-  if (input_.starts_with(byte_order_mark)) {
-    input_.remove_prefix(byte_order_mark.size());
-  }
+    : input_(net::skip_byte_order_mark(body)), element_bytes_max_(element_bytes_max) {
   skip_separators();
   if (input_.starts_with('[')) {
     input_.remove_prefix(1);

@@ -7,10 +7,11 @@ import { EMPTY } from "./reduce.js";
 import { stateOf } from "./replay.js";
 import { sanitize } from "./sanitize.js";
 import { summaryOf } from "./schema.js";
+import { readText } from "./text_file.js";
 
 const LINES_MAX = 200_000;
 const BATCH = 5000;
-const HEAD_BYTES = 4096;
+const HEAD_BYTES = 1 << 20;
 
 /** @typedef {import("./types.js").ClusterEvent} ClusterEvent */
 /**
@@ -38,9 +39,10 @@ function isEvent(line) {
 
 /** @param {File} file */
 async function containsEvents(file) {
-  const [line = ""] = (await file.slice(0, HEAD_BYTES).text()).trimStart().split("\n");
-  // A line longer than HEAD_BYTES is truncated and does not parse, so check its prefix instead.
-  return isEvent(line) || (line.length >= HEAD_BYTES - 4 && /^\{"v":\d+,"run":/.test(line));
+  const lines = (await file.slice(0, HEAD_BYTES).text()).split("\n");
+  // The last line may be truncated and then does not parse, so check its prefix instead.
+  const isCut = file.size > HEAD_BYTES && /^\{"v":\d+,"run":/.test(lines.at(-1) ?? "");
+  return isCut || lines.some(isEvent);
 }
 
 /**
@@ -55,6 +57,10 @@ export async function readRecording(files) {
     throw new Error(`cannot open ${files.length} files: open one recording at a time`);
   }
   if (!(await containsEvents(file))) {
+    if (file.name.endsWith(".gz")) {
+      throw new Error("The file is compressed; unpack it, or open it with graftd vizor replay.");
+    }
+    await readText(file, HEAD_BYTES); // If the encoding is the cause, this says so.
     throw new Error(
       `${sanitize(file.name, 80)} is not a recording of graftd events; ` +
         "open an NDJSON export, or a file written by graftd node -events",

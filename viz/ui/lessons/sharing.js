@@ -2,6 +2,7 @@
 // each of them also works with text in a dialog.
 
 import { byId, createDialog, el, setText } from "../core/dom.js";
+import { readText } from "../core/text_file.js";
 import { copyText } from "../views/copy.js";
 
 /** @typedef {import("./session.js").Session} Session */
@@ -110,9 +111,13 @@ function initOpen(session) {
   accept.addEventListener("click", openText);
   choose.addEventListener("click", () => file.click());
   file.addEventListener("change", async () => {
-    const text = await file.files?.[0]?.slice(0, FILE_BYTES_MAX).text();
+    const [chosen] = file.files ?? [];
+    if (!chosen) return;
+    const text = await readText(chosen, FILE_BYTES_MAX).catch((error) =>
+      setText(problem, error.message),
+    );
     file.value = "";
-    if (text === undefined) return;
+    if (typeof text !== "string") return;
     dialog.close();
     await session.open({ id: "", text });
   });

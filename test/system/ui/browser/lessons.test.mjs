@@ -482,6 +482,17 @@ test(
     await writeFile(file, "# <img src=x onerror=alert(1)>\ncluster A B\n");
     await page.setInputFiles("input[type=file]", file);
     await waitForText(page, ".prose", /^<img src=x/);
+
+    await button(page, "Open").click();
+    for (const encoding of ["utf16le", "latin1"]) {
+      await page.evaluate(() => document.querySelector("dialog[open] .error").replaceChildren());
+      await writeFile(file, "# Café\ncluster A B\n", encoding);
+      await page.setInputFiles("input[type=file]", file);
+      await waitForText(page, "dialog[open] .error", /save it as UTF-8/);
+    }
+    await writeFile(file, "\ufeff# Café\r\ncluster A B\r\n");
+    await page.setInputFiles("input[type=file]", file);
+    await waitForText(page, ".prose", /^Café/);
   },
 );
 

@@ -363,7 +363,10 @@ test("only a single recording can be dropped, and closing it returns to the clus
     await drop(page, ["a.ndjson", recordedText()], ["b.ndjson", recordedText()]);
     await waitForText(page, "#banner", /open one recording at a time/);
     assert.equal(await headline(page), "All is well. node1 is the leader.");
-    await drop(page, ["run.ndjson", recordedText()]);
+    await drop(page, ["utf16.ndjson", Buffer.from(recordedText(), "utf16le").toString("latin1")]);
+    await waitForText(page, "#banner", /save it as UTF-8/);
+    const fromWindows = `\ufeffa notice\n${recordedText()}`.replaceAll("\n", "\r\n");
+    await drop(page, ["run.ndjson", fromWindows]);
     await waitForText(page, "#source", /^run\.ndjson$/);
     await page.click(".close");
     await until(
