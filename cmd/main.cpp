@@ -33,7 +33,8 @@
 //   graftd help, ...    cmd/help      help, the man page, shell completion and the version
 //
 // A command returns its exit code or throws. A cli::UsageError exits with code 2 and points to
-// --help; any other exception exits with code 1. Credentials in URLs are redacted from the message.
+// --help; any other exception exits with code 1, and so does a command whose output was lost.
+// Credentials in URLs are redacted from the message.
 
 namespace graftd {
 namespace {
@@ -143,8 +144,13 @@ int run(const std::string& executable, const Arguments& arguments) {
 
 int main(int argc, char** argv) {
   graftd::cli::escape_standard_streams();
-  if (argc == 0) {
-    return graftd::run("", {});
+  const int exit_code = argc == 0 ? graftd::run("", {})
+                                  : graftd::run(std::filesystem::path(argv[0]).filename().string(),
+                                                {argv + 1, argv + argc});
+  if (const std::error_code error = graftd::cli::flush_standard_output()) {
+    std::cerr << "graftd: the command has run, but its output could not be written: "
+              << error.message() << "\n";
+    return std::max(exit_code, graftd::exit_failure);
   }
-  return graftd::run(std::filesystem::path(argv[0]).filename().string(), {argv + 1, argv + argc});
+  return exit_code;
 }

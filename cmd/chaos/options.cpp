@@ -304,16 +304,13 @@ std::vector<std::string> connection_arguments(const cli::Invocation& invocation)
 void complete_options(Options& options, const cli::Invocation& invocation) {
   options.subcommand = invocation.command.name();
   options.operands = invocation.operands;
-  const cli::Flag* on = invocation.command.find_flag("on");
-  bool has_target = on != nullptr && on->is_set();
+  // An unset shell variable must not widen a fault to all peers, or to the whole machine.
+  if (std::ranges::contains(options.operands, "")) {
+    throw cli::UsageError("an argument is empty, as from an unset variable; nothing was done");
+  }
   const std::string& usage = invocation.command.spec().operands;
   if (usage == "NODE" || usage == "[NODE]") {
-    has_target = has_target || !options.operands.empty();
     take_node_operand(options);
-  }
-  // An unset shell variable must not turn a node's fault into one of the whole machine.
-  if (has_target && options.target.empty()) {
-    throw cli::UsageError("the node's name is empty; pass a name such as node1");
   }
   options.connection_arguments = connection_arguments(invocation);
   cli::resolve_etcdctl_flags(options.credentials, options.endpoints, invocation.environment);
@@ -343,7 +340,8 @@ void declare_chaos(cli::Command& graftd, cli::OptionsHandler<Options> handler) {
                    "graftd chaos clear",
        .env_prefix = "GRAFTD_CHAOS_",
        .shared_flags = {"endpoints", "certs", "token", "token-file"},
-       .defaults_to_help = true});
+       .defaults_to_help = true,
+       .refuses_empty_values = true});
   Options& options = chaos.make_state<Options>();
   chaos.require_subcommand();
   chaos.set_action([&options, handler = std::move(handler)](const cli::Invocation& invocation) {

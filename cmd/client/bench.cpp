@@ -1,5 +1,6 @@
 #include "cmd/cli/parsing/flag_values.hpp"
 #include "cmd/cli/parsing/usage_error.hpp"
+#include "cmd/cli/system/system_info.hpp"
 #include "cmd/client/bench/cleanup.hpp"
 #include "cmd/client/bench/run.hpp"
 #include "cmd/client/responses.hpp"
@@ -20,9 +21,10 @@ std::string describe_workload(const bench::Options& options) {
   std::string text = fmt::format("{} connections, ", options.connections);
   text += options.rate == 0 ? "one request in flight on each"
                             : fmt::format("{} requests per second", options.rate);
-  text += fmt::format("; {}-byte values, {} keys, {} % reads\n",
+  text += fmt::format("; {}-byte values, {} keys named {}N, {} % reads\n",
                       options.value_bytes,
                       options.keys,
+                      options.key_prefix,
                       options.reads_percent);
   return text;
 }
@@ -47,30 +49,34 @@ class ProgressFormatter {
   std::uint64_t failures_ = 0;
 };
 
-void clean_up_bench_keys(Context& context, const bench::Result& result, const bench::Env& env) {
+void clean_up_bench_keys(Context& context,
+                         const bench::Options& options,
+                         const bench::Result& result,
+                         const bench::Env& env) {
   constexpr Duration cleanup_timeout = std::chrono::seconds(30);
   std::size_t remaining = 0;
   {
     cli::ProgressLine line(context.streams);
     line.update(fmt::format("deleting {} keys; press Ctrl-C to skip", result.written_keys.size()));
-    remaining =
-        bench::delete_keys(result.written_keys, context.options.bench, env, cleanup_timeout);
+    remaining = bench::delete_keys(result.written_keys, options, env, cleanup_timeout);
   }
   if (remaining > 0) {
-    context.streams.err
-        << "graftd client: " << remaining << " keys named bench-NUMBER remain because they "
-        << "could not be deleted within " << format_duration(cleanup_timeout)
-        << "; run bench again when the cluster is healthy, or delete them with del\n";
+    context.streams.err << fmt::format(
+        "graftd client: {} keys could not be deleted within {}; when the cluster is healthy, run "
+        "`graftd client del -prefix {}`\n",
+        remaining,
+        format_duration(cleanup_timeout),
+        options.key_prefix);
   }
 }
 
-bench::Result run_with_progress(Context& context, bench::Env env) {
+bench::Result run_with_progress(Context& context, const bench::Options& options, bench::Env env) {
   cli::ProgressLine line(context.streams);
   ProgressFormatter formatter;
   env.on_progress = [&](const bench::Result& result, bool warming_up) {
     line.update(formatter.next_line(result, warming_up));
   };
-  return bench::run_benchmark(context.options.bench, env);
+  return bench::run_benchmark(options, env);
 }
 
 }  // namespace
@@ -79,7 +85,9 @@ int run_bench(Context& context) {
   if (!context.operands.empty()) {
     throw cli::UsageError("bench takes flags only: bench -connections 64 -duration 30s");
   }
-  const bench::Options& options = context.options.bench;
+  bench::Options options = context.options.bench;
+  // No other key has this prefix, so the run overwrites and deletes only its own keys.
+  options.key_prefix += fmt::format("{:012x}-", cli::random_number() >> 16);
   bench::Env env{.targets = bench::resolve_targets(context.cluster.endpoints()),
                  .timeout = context.options.timeout,
                  .local = context.options.local,
@@ -97,7 +105,7 @@ int run_bench(Context& context) {
   if (context.options.output == OutputFormat::text) {
     context.streams.err << describe_workload(options);
   }
-  const bench::Result result = run_with_progress(context, env);
+  const bench::Result result = run_with_progress(context, options, env);
   if (result.successes() + result.failures() == 0) {
     context.streams.err << "graftd client: the benchmark ended before anything was measured"
                         << (result.any_succeeded ? " (requests during -warm-up are not measured)\n"
@@ -107,7 +115,7 @@ int run_bench(Context& context) {
                                                                        : bench::to_json(result));
   context.streams.out.flush();
   if (!options.keep_keys && result.any_succeeded) {
-    clean_up_bench_keys(context, result, env);
+    clean_up_bench_keys(context, options, result, env);
   }
   if (result.successes() == 0) {
     return exit_unavailable;

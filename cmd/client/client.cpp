@@ -59,10 +59,8 @@ void run_and_redraw(const Subcommand& subcommand, const Context& context) {
   context.streams.out.flush();
 }
 
-// Implements -w: repeats a read-only subcommand until the process is killed.
-[[noreturn]] void run_repeatedly(const Subcommand& subcommand,
-                                 Context& context,
-                                 bool is_login_pending) {
+// Implements -w: repeats a read-only subcommand until the process is killed or its output fails.
+int run_repeatedly(const Subcommand& subcommand, Context& context, bool is_login_pending) {
   const bool is_read_form = context.operands.empty() || subcommand.spec.commands.empty();
   if (!subcommand.is_read_only || !is_read_form) {
     throw cli::UsageError(
@@ -75,6 +73,9 @@ void run_and_redraw(const Subcommand& subcommand, const Context& context) {
     } else {
       run_subcommand(subcommand, context);
       context.streams.out << std::flush;
+    }
+    if (!context.streams.out) {
+      return exit_failure;
     }
     std::this_thread::sleep_until(next);
     if (is_login_pending) {
@@ -145,7 +146,7 @@ int run_with_options(const Options& options, const cli::Invocation& invocation) 
                    "without it\n";
   }
   if (options.repeat_interval) {
-    run_repeatedly(subcommand, context, is_login_pending);
+    return run_repeatedly(subcommand, context, is_login_pending);
   }
   const int exit_code = run_subcommand(subcommand, context);
   if (const std::uint64_t lost = reporter.finish(vizor_flush_timeout); lost > 0) {

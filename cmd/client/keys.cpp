@@ -5,6 +5,7 @@
 #include "core/text/json_writer.hpp"
 #include "core/time/duration.hpp"
 #include "net/encoding/base64.hpp"
+#include "net/encoding/text.hpp"
 #include "net/http/message.hpp"
 
 #include <fmt/format.h>
@@ -12,13 +13,9 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
-#include <cerrno>
-#include <cstdio>
-#include <fstream>
 #include <functional>
 #include <iostream>
 #include <optional>
-#include <system_error>
 #include <utility>
 #include <vector>
 
@@ -27,48 +24,35 @@
 namespace graftd::client {
 namespace {
 
-constexpr std::size_t value_bytes_max = 16 << 20;  // The highest limit that a node can have.
-
-// Reads all of `in` as a value. `source` names the input in error messages.
-std::string read_value(std::istream& in, const std::string& source) {
-  constexpr std::size_t chunk_bytes = 65536;
-  std::string value;
-  std::string chunk(chunk_bytes, '\0');
-  errno = 0;
-  while (in && value.size() <= value_bytes_max) {
-    in.read(chunk.data(), static_cast<std::streamsize>(chunk.size()));
-    value.append(chunk, 0, static_cast<std::size_t>(in.gcount()));
-  }
-  // A read error on std::cin shows only in the C stream stdin.
-  if (in.bad() || (&in == &std::cin && std::ferror(stdin) != 0)) {
+// Returns all of standard input as a value.
+std::string read_value(Context& context) {
+  if (context.options.is_password_redirected) {
     throw cli::UsageError(
-        fmt::format("put: cannot read {}: {}", source, std::generic_category().message(errno)));
+        "put: standard input cannot hold both the password and the value; set ETCDCTL_PASSWORD");
   }
-  if (value.size() > value_bytes_max) {
-    throw cli::UsageError(
-        fmt::format("put: {} exceeds 16 MiB, the largest value that a node can accept", source));
+  if (context.streams.in.eof()) {
+    throw cli::UsageError("put: only one value can come from standard input");
   }
-  return value;
+  auto value = net::read_bytes(context.streams.in, request_bytes_max);
+  if (!value) {
+    throw cli::UsageError("put: standard input " + value.error());
+  }
+  return *std::move(value);
 }
 
-// Returns standard input for "-", the file's contents for "@file", "@text" for "@@text", and
-// otherwise the operand itself.
-std::string resolve_value(Context& context, const std::string& operand) {
-  if (operand == "-") {
-    return read_value(context.streams.in, "standard input");
+// Returns the value that the operand at `index` denotes. Before `--`, "-" is standard input.
+std::string resolve_value(Context& context, std::size_t index) {
+  const std::string& operand = context.operands[index];
+  if (index >= context.options.operands_before_separator) {
+    return operand;
   }
-  if (operand.starts_with("@@") || !operand.starts_with('@')) {
-    return operand.starts_with('@') ? operand.substr(1) : operand;
-  }
-  const std::string name = fmt::format("the file \"{}\"", operand.substr(1));
-  std::ifstream file(operand.substr(1), std::ios::binary);
-  if (!file) {
+  // Many programs read a file for such a word, so the user may have meant either.
+  if (operand.starts_with('@')) {
     throw cli::UsageError(
-        fmt::format("put: cannot read {}: {}; to write a value that begins with @, use @@",
-                    name,
-                    std::generic_category().message(errno)));
+        "put: the value begins with @, so nothing was written; to store a file, write `put KEY < "
+        "FILE`, and to store this text, write `put -- KEY VALUE`");
   }
-  return read_value(file, name);
+  return operand == "-" ? read_value(context) : operand;
 }
 
 std::string key_path(const std::string& key) {
@@ -83,7 +67,7 @@ using Pairs = std::vector<std::pair<std::string, std::string>>;
 Pairs parse_pairs(Context& context) {
   Pairs pairs;
   for (std::size_t i = 0; i < context.operands.size(); i += 2) {
-    pairs.emplace_back(context.operands[i], resolve_value(context, context.operands[i + 1]));
+    pairs.emplace_back(context.operands[i], resolve_value(context, i + 1));
   }
   return pairs;
 }
@@ -135,11 +119,13 @@ http::Headers condition_headers(const Options& options) {
 
 // Returns the query parameter that attaches the key to a lease (-ttl or -lease), or an empty
 // string.
-std::string lease_query(const Options& options) {
+std::string lease_query(Context& context) {
+  const Options& options = context.options;
   if (options.ttl) {
     return "ttl=" + format_duration(*options.ttl);
   }
-  return options.lease.empty() ? "" : "lease=" + std::to_string(parse_lease_id(options.lease));
+  return options.lease.empty() ? ""
+                               : fmt::format("lease={}", parse_lease_id(context, options.lease));
 }
 
 // Returns the result of `send`, and reports the operation to vizor. `kind` is "put", "get" or
@@ -171,7 +157,7 @@ cli::CallResult call_and_report(Context& context,
   const std::string path = key_path(key);
   const std::string query =
       is_read ? read_parameters(context.options.at, context.options.local).erase(0, 1)
-              : lease_query(context.options);
+              : lease_query(context);
   const auto send = [&] {
     return context.cluster.call(
         method,
@@ -223,11 +209,12 @@ bool are_redis_options(const std::vector<std::string>& operands) {
   return !operands.empty();
 }
 
-void validate_put_operands(const std::vector<std::string>& operands) {
+void validate_put_operands(const Context& context) {
+  const std::vector<std::string>& operands = context.operands;
   const std::size_t first_pair_size = std::min<std::size_t>(operands.size(), 2);
   const std::vector<std::string> extra(
       operands.begin() + static_cast<std::ptrdiff_t>(first_pair_size), operands.end());
-  if (are_redis_options(extra)) {
+  if (context.options.operands_before_separator > first_pair_size && are_redis_options(extra)) {
     throw cli::UsageError(fmt::format(
         "put: \"{}\" is a Redis option, so nothing was written; use -ttl for expiry and -if-absent "
         "or -if-revision for conditions. If it is a key, put that pair first",
@@ -293,9 +280,9 @@ int get_key(Context& context, const std::string& key) {
 
 int run_put(Context& context) {
   if (context.operands.size() == 1 && context.streams.in_is_redirected) {
-    const std::string value = read_value(context.streams.in, "standard input");
+    const std::string value = read_value(context);
     if (value.empty() && context.operands.front().contains('=')) {
-      validate_put_operands(context.operands);
+      validate_put_operands(context);
     }
     if (value.empty()) {
       throw cli::UsageError(
@@ -305,25 +292,18 @@ int run_put(Context& context) {
     return report_write(context,
                         call_and_report(context, "put", "PUT", context.operands.front(), value));
   }
-  validate_put_operands(context.operands);
+  validate_put_operands(context);
   if (context.operands.size() > 2 &&
-      !(condition_headers(context.options).empty() && lease_query(context.options).empty())) {
+      !(condition_headers(context.options).empty() && lease_query(context).empty())) {
     throw cli::UsageError(
         "put: a condition or lease applies to a single key; use txn for several keys");
   }
   if (context.operands.size() > 2) {
     return put_pairs(context);
   }
-  return report_write(context,
-                      call_and_report(context,
-                                      "put",
-                                      "PUT",
-                                      context.operands.front(),
-                                      resolve_value(context, context.operands[1])));
-}
-
-std::string read_operand(Context& context, const std::string& operand) {
-  return resolve_value(context, operand);
+  return report_write(
+      context,
+      call_and_report(context, "put", "PUT", context.operands.front(), resolve_value(context, 1)));
 }
 
 int run_get(Context& context) {

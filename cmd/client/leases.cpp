@@ -2,14 +2,12 @@
 #include "cmd/cli/parsing/usage_error.hpp"
 #include "cmd/cli/terminal/output.hpp"
 #include "cmd/client/subcommands.hpp"
-#include "core/text/ascii.hpp"
 #include "core/text/json_writer.hpp"
 #include "core/time/duration.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <charconv>
 #include <string>
 #include <vector>
@@ -54,21 +52,44 @@ std::string format_lease(const boost::json::value& body) {
   return text;
 }
 
+std::optional<std::uint64_t> parse_number(std::string_view text, int base) {
+  std::uint64_t number = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number, base);
+  return error == std::errc() && end == text.data() + text.size() ? std::optional(number)
+                                                                  : std::nullopt;
+}
+
+bool may_exist(Context& context, std::uint64_t lease) {
+  const cli::CallResult result = context.cluster.call(
+      "GET", fmt::format("/v1/leases/{}", lease), "", "", cli::RequestKind::read);
+  const auto* response = std::get_if<http::Response>(&result);
+  return response == nullptr || response->status != status_not_found;
+}
+
 }  // namespace
 
 std::string format_lease_id(std::uint64_t id) { return fmt::format("{:016x}", id); }
 
-std::uint64_t parse_lease_id(std::string_view text) {
-  std::uint64_t id = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), id, 16);
-  const bool is_ambiguous = id > 9 && text.size() != 16 && std::ranges::all_of(text, is_digit);
-  if (error != std::errc() || end != text.data() + text.size() || is_ambiguous) {
-    throw cli::UsageError(
-        fmt::format("\"{}\" is not a lease ID; use the 16 hexadecimal digits that `lease grant "
-                    "30s` prints, or convert a decimal ID with printf %016x",
-                    text));
+// Most IDs have 16 digits in decimal too, but only the hexadecimal form has leading zeros.
+std::uint64_t parse_lease_id(Context& context, std::string_view text) {
+  const std::optional<std::uint64_t> hexadecimal = parse_number(text, 16);
+  const std::optional<std::uint64_t> decimal = parse_number(text, 10);
+  if (!hexadecimal && !decimal) {
+    throw cli::UsageError(fmt::format(
+        "\"{}\" is not a lease ID; use the 16 hexadecimal digits that `lease grant 30s` prints",
+        text));
   }
-  return id;
+  if (!decimal || decimal == hexadecimal) {
+    return *hexadecimal;
+  }
+  if (text.size() == 16 && (text.starts_with('0') || may_exist(context, *hexadecimal))) {
+    return *hexadecimal;
+  }
+  throw cli::UsageError(
+      fmt::format("\"{}\" seems to be a decimal ID, as in JSON, but this command takes 16 "
+                  "hexadecimal digits; write {}, or convert a decimal ID with printf %016x",
+                  text,
+                  format_lease_id(*decimal)));
 }
 
 int run_lease(Context& context) {
@@ -91,7 +112,7 @@ int run_lease(Context& context) {
         context.cluster.call("POST", "/v1/leases", query, "", cli::RequestKind::idempotent_write),
         format_grant);
   }
-  const std::string path = fmt::format("/v1/leases/{}", parse_lease_id(operand));
+  const std::string path = fmt::format("/v1/leases/{}", parse_lease_id(context, operand));
   if (action == "show") {
     return report_read(
         context, context.cluster.call("GET", path, "", "", cli::RequestKind::read), format_lease);

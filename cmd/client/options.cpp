@@ -43,16 +43,10 @@ OutputFormat parse_output(const std::string& flag, const std::string& text) {
 }
 
 std::optional<Duration> parse_repeat_interval(const std::string& flag, const std::string& text) {
-  if (text.empty()) {
-    return std::nullopt;
-  }
   return text == "auto" ? std::chrono::seconds(2) : parse_interval(flag, text);
 }
 
 std::optional<Duration> parse_ttl(const std::string& flag, const std::string& text) {
-  if (text.empty()) {
-    return std::nullopt;
-  }
   const Duration duration = cli::parse_duration_flag(flag, text);
   if (duration < std::chrono::seconds(1)) {
     throw cli::UsageError(
@@ -66,7 +60,7 @@ std::optional<Duration> parse_ttl(const std::string& flag, const std::string& te
 // Checks that `text` is a positive revision number, and returns it unchanged.
 std::string parse_revision(const std::string& flag, const std::string& text) {
   const bool is_number = text.find_first_not_of("0123456789") == std::string::npos;
-  if (text.empty() || !is_number || text == "0") {
+  if (!is_number || text == "0") {
     throw cli::UsageError(
         fmt::format("{}: \"{}\" is not a revision; `graftd client -o json get KEY` prints the "
                     "revision of a key",
@@ -77,7 +71,7 @@ std::string parse_revision(const std::string& flag, const std::string& text) {
 }
 
 std::string parse_vizor_url(const std::string& flag, const std::string& url) {
-  if (!url.empty() && !parse_endpoint(net::strip_userinfo(url))) {
+  if (!parse_endpoint(net::strip_userinfo(url))) {
     throw cli::UsageError(fmt::format("{}: \"{}\" is not a vizor URL such as http://127.0.0.1:8090",
                                       flag,
                                       net::strip_userinfo(url)));
@@ -115,7 +109,7 @@ bool is_one_of(const cli::Command& command, std::initializer_list<std::string_vi
 
 // Declares the flags that select what `command` reads or writes.
 void declare_key_flags(cli::Command& command, Options& options) {
-  if (is_one_of(command, {"get", "bench", "members", "ls", "history", "du"})) {
+  if (is_one_of(command, {"get", "bench", "members", "ls", "history", "du", "snapshot"})) {
     command.flag("local", options.local, "read the node's local state, which may be stale");
   }
   if (is_one_of(command, {"status"})) {
@@ -168,10 +162,7 @@ void declare_revert_flags(cli::Command& command, Flags& flags) {
   command
       .option("namespace",
               scope.name_space,
-              "revert only this Kubernetes namespace and its objects (default PREFIX: /registry/)",
-              [](const std::string& flag, const std::string& name) {
-                return name.empty() ? throw cli::UsageError(flag + ": the name is empty") : name;
-              })
+              "revert only this Kubernetes namespace and its objects (default PREFIX: /registry/)")
       .placeholder("NAME");
   command.flag("deleted", scope.only_deleted, "only bring back deleted keys, and change no other");
   command.flag("leased",
@@ -184,8 +175,8 @@ void declare_revert_flags(cli::Command& command, Flags& flags) {
   command.flag(
       "force",
       scope.is_forced,
-      "also write Kubernetes objects that were being deleted, or whose encryption key seems "
-      "to be retired");
+      "write Kubernetes objects even while kube-controller-manager runs, and also those that were "
+      "being deleted or whose encryption key seems to be retired");
   command.flag("yes", flags.options.is_confirmed, "make the changes without asking");
 }
 
@@ -326,7 +317,9 @@ Options validate(Flags flags, const cli::Invocation& invocation) {
   if (std::string& password = options.credentials.password;
       password.empty() && !options.credentials.user.empty() && uses_cluster(options)) {
     password = cli::read_password(invocation.streams, options.credentials.user);
+    options.is_password_redirected = invocation.streams.in_is_redirected;
   }
+  options.operands_before_separator = invocation.operands_before_separator;
   if (invocation.command.name() == "du" && !options.has_explicit_timeout) {
     options.timeout = std::chrono::minutes(1);  // It visits every key and change.
   }
@@ -349,8 +342,10 @@ void declare_command(cli::Command& graftd, cli::OptionsHandler<Options> handler)
             {"Environment",
              "GRAFTD_ENDPOINTS, GRAFTD_TIMEOUT, GRAFTD_O, GRAFTD_CERTS, GRAFTD_TOKEN and "
              "GRAFTD_TOKEN_FILE set those flags, and etcdctl's flags use its ETCDCTL_* variables. "
-             "The other flags have no variables."}},
-       .examples = "graftd client -endpoints 127.0.0.1:11000,127.0.0.1:11001 put user kj"});
+             "The other flags have no variables, and one such as GRAFTD_TTL is an error."}},
+       .examples = "graftd client -endpoints 127.0.0.1:11000,127.0.0.1:11001 put user kj",
+       .refuses_empty_values = true,
+       .refuses_ignored_variables = true});
   Flags& flags = client.make_state<Flags>();
   declare_common_flags(client, flags);
   client.require_subcommand();

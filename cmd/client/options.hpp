@@ -43,12 +43,14 @@ struct Options {
   std::string lease;            // put: the ID of the lease to attach the key to, or empty.
   std::string if_revision;      // put, del: the mod revision that the key must have, or empty.
   bool if_absent = false;       // put: write only if the key does not exist.
-  std::optional<Duration> repeat_interval;  // -w: the interval; nullopt to run once.
-  std::string roles;                        // token new -role: comma-separated role names.
-  std::string vizor_url;                    // The vizor to report operations to, or empty.
-  bench::Options bench;                     // The flags of bench.
-  std::vector<std::string> arguments;       // Subcommand names (not aliases), then operands.
+  std::optional<Duration> repeat_interval;    // -w: the interval; nullopt to run once.
+  std::string roles;                          // token new -role: comma-separated role names.
+  std::string vizor_url;                      // The vizor to report operations to, or empty.
+  bench::Options bench;                       // The flags of bench.
+  std::vector<std::string> arguments;         // Subcommand names (not aliases), then operands.
+  std::size_t operands_before_separator = 0;  // The remaining operands followed `--`.
   cli::CredentialFlags credentials{};
+  bool is_password_redirected = false;  // The password of -user was the first line of the input.
 };
 
 // Adds `client`, with its flags and subcommands, to the root command `graftd`. Every subcommand

@@ -5,6 +5,7 @@
 #include "core/text/json_writer.hpp"
 #include "core/time/time_format.hpp"
 #include "net/encoding/base64.hpp"
+#include "net/encoding/text.hpp"
 #include "net/http/message.hpp"
 #include "viz/keys/values/value.hpp"
 
@@ -72,6 +73,22 @@ cli::CallResult read_page(cli::ClusterClient& cluster,
     return cluster.call("GET", "/v1/kv", with_after, "", cli::RequestKind::read);
   }
   return cluster.call("GET", "/v1/kv", target, after, cli::RequestKind::read);
+}
+
+// Returns standard input for "-", the file's contents for "@FILE", and otherwise `operand` itself.
+std::string read_transaction(const Context& context, const std::string& operand) {
+  const bool is_input = operand == "-";
+  if (!is_input && !operand.starts_with('@')) {
+    return operand;
+  }
+  const std::string name = is_input ? "standard input" : operand.substr(1);
+  const auto text = (is_input ? net::read_bytes(context.streams.in, request_bytes_max)
+                              : net::read_bytes(name, request_bytes_max))
+                        .and_then(net::to_text);
+  if (!text) {
+    throw cli::UsageError(fmt::format("txn: {} {}", name, text.error()));
+  }
+  return *text;
 }
 
 }  // namespace
@@ -232,7 +249,7 @@ int run_txn(Context& context) {
         "txn reads a transaction from a file or standard input: txn @change.json");
   }
   const std::string body =
-      read_operand(context, context.operands.empty() ? "-" : context.operands.front());
+      read_transaction(context, context.operands.empty() ? "-" : context.operands.front());
   const std::optional<http::Response> response = response_or_report(
       context,
       context.cluster.call("POST", "/v1/txn", "", body, cli::RequestKind::idempotent_write));

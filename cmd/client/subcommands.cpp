@@ -41,14 +41,15 @@ cli::CommandSpec put_spec() {
       .operands = "KEY VALUE [KEY VALUE ...]",
       .summary = "write a key, or several keys atomically",
       .description =
-          "VALUE is literal text, @FILE for the contents of a file, - for standard input, or @@x "
-          "for the text @x. If VALUE is omitted, it is read from piped or redirected input.",
+          "If VALUE is - or is omitted, it is read from piped or redirected input. After --, every "
+          "operand is literal text. A value that begins with @ or resembles a flag needs --, so "
+          "scripts should write: put -- KEY \"$value\"",
       .examples =
           "graftd client put user kj\n"
           "graftd client put a 1 b 2\n"
           "graftd client put -if-revision 12 user kj\n"
           "graftd client put -ttl 30s alive/$(hostname) yes\n"
-          "graftd client put photo @photo.png\n"
+          "graftd client put photo < photo.png\n"
           "date | graftd client put started",
       .operand_kind = cli::OperandKind::key_value_pairs};
 }
@@ -97,7 +98,8 @@ cli::CommandSpec watch_spec() {
       .examples =
           "graftd client watch app/config\n"
           "graftd client watch -prefix app/\n"
-          "graftd client watch app/config -- systemctl reload app"};
+          "graftd client watch app/config -- systemctl reload app",
+      .operand_kind = cli::OperandKind::name_and_program};
 }
 
 cli::CommandSpec lock_spec() {
@@ -111,7 +113,8 @@ cli::CommandSpec lock_spec() {
               "GRAFTD_FENCE is a fencing token that increases with each holder, so other systems "
               "can reject requests from a previous holder. The exit code is the program's, or 1 if "
               "the wait timed out or the lock was lost.",
-          .examples = "graftd client lock backup -- ./backup.sh"};
+          .examples = "graftd client lock backup -- ./backup.sh",
+          .operand_kind = cli::OperandKind::name_and_program};
 }
 
 cli::CommandSpec elect_spec() {
@@ -122,7 +125,8 @@ cli::CommandSpec elect_spec() {
               "Run this command on each machine: one runs the program, and another takes over if "
               "it fails. If the cluster becomes unreachable, the program is terminated as with "
               "lock, and the command rejoins the election.",
-          .examples = "graftd client elect -ttl 5s scheduler -- ./scheduler"};
+          .examples = "graftd client elect -ttl 5s scheduler -- ./scheduler",
+          .operand_kind = cli::OperandKind::name_and_program};
 }
 
 cli::CommandSpec lease_spec() {
@@ -161,7 +165,9 @@ cli::CommandSpec snapshot_spec() {
       .description =
           "The backup is a consistent point-in-time copy, taken while the cluster keeps "
           "serving requests. It is an etcd snapshot, from which `graftd restore` or etcd's etcdutl "
-          "creates a new cluster.",
+          "creates a new cluster. `save` first makes a linearizable read on the member, so that "
+          "the backup has every acknowledged write. Without a quorum, -local saves what the member "
+          "has, which may be stale.",
       .examples =
           "graftd client snapshot save store.backup\n"
           "graftd client snapshot inspect store.backup",
@@ -184,15 +190,15 @@ cli::CommandSpec compact_spec() {
 }
 
 cli::CommandSpec bench_spec() {
-  return {
-      .name = "bench",
-      .summary = "measure throughput and latency",
-      .description =
-          "Reports throughput, latency up to p99.9, and errors. Writes the keys bench-0, bench-1 "
-          "and so on, and deletes them afterwards. The exit code is 1 if a request failed.",
-      .examples =
-          "graftd client bench -connections 64 -duration 30s\n"
-          "graftd client bench -rate 5000 -reads 90 -distribution zipf -o json"};
+  return {.name = "bench",
+          .summary = "measure throughput and latency",
+          .description =
+              "Reports throughput, latency up to p99.9, and errors. Uses only keys of its own, "
+              "named bench-RUN-N with a random RUN, and deletes them afterward. The exit code is 1 "
+              "if a request failed.",
+          .examples =
+              "graftd client bench -connections 64 -duration 30s\n"
+              "graftd client bench -rate 5000 -reads 90 -distribution zipf -o json"};
 }
 
 cli::CommandSpec history_spec() {
@@ -211,27 +217,27 @@ cli::CommandSpec history_spec() {
 }
 
 cli::CommandSpec revert_spec() {
-  return {
-      .name = "revert",
-      .operands = "PREFIX...",
-      .summary = "put the keys with a prefix back as they were, on graftd or etcd",
-      .description =
-          "Shows what would change and asks first. Deleted keys return, changed keys get their "
-          "old values, and newer keys are deleted, all in new revisions that watchers see. "
-          "Under Kubernetes, first pause the operators and kube-controller-manager, as the "
-          "preview says. Of its objects, only the missing ones return, unless you pass -exact or "
-          "-destructive. Jobs, Pods that have an owner or are encrypted, and ReplicaSets and "
-          "EndpointSlices whose owner is live return only with -exact. The preview lists the "
-          "keys that are unsafe to write as skipped. A key is also skipped if it changes after "
-          "the preview. The exit code is 1 then, or if a missing Secret or namespace cannot "
-          "return, or an object is still being deleted. After an interruption, run it again "
-          "with the revision that the preview printed, not with an age.",
-      .examples =
-          "graftd client revert app/ jobs/ -to 10m\n"
-          "graftd client revert -exact app/color -to 4711\n"
-          "graftd client revert -deleted -glob 'users/*/email' -from store.backup\n"
-          "graftd client revert -namespace shop -from archive -to 26h",
-      .operand_kind = cli::OperandKind::data};
+  return {.name = "revert",
+          .operands = "PREFIX...",
+          .summary = "put the keys with a prefix back as they were, on graftd or etcd",
+          .description =
+              "Shows what would change and asks first. Deleted keys return, changed keys get their "
+              "old values, and newer keys are deleted, all in new revisions that watchers see. "
+              "Under Kubernetes, first pause the operators and kube-controller-manager, as the "
+              "preview says; while the latter runs, only -force writes an object. Of its objects, "
+              "only the missing ones return, unless you pass -exact or "
+              "-destructive. Jobs, Pods that have an owner or are encrypted, and ReplicaSets and "
+              "EndpointSlices whose owner is live return only with -exact. The preview lists the "
+              "keys that are unsafe to write as skipped. A key is also skipped if it changes after "
+              "the preview. The exit code is 1 then, or if a missing Secret or namespace cannot "
+              "return, or an object is still being deleted. After an interruption, run it again "
+              "with the revision that the preview printed, not with an age.",
+          .examples =
+              "graftd client revert app/ jobs/ -to 10m\n"
+              "graftd client revert -exact app/color -to 4711\n"
+              "graftd client revert -deleted -glob 'users/*/email' -from store.backup\n"
+              "graftd client revert -namespace shop -from archive -to 26h",
+          .operand_kind = cli::OperandKind::data};
 }
 
 cli::CommandSpec du_spec() {

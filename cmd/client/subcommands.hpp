@@ -88,10 +88,8 @@ int run_bench(Context& context);
 
 // ---- Shared helpers ----
 
-// Returns the value that a command-line operand denotes: standard input for "-", the file's
-// contents for "@file", "@text" for "@@text", and otherwise the operand itself. Throws
-// cli::UsageError if the input cannot be read or exceeds 64 MiB.
-std::string read_operand(Context& context, const std::string& operand);
+// The largest request that a node can be configured to accept.
+constexpr std::size_t request_bytes_max = 16 << 20;
 
 // Returns the query parameters that select the moment `at`, and with `local` a read that may be
 // stale. Each is preceded by '&'.
@@ -148,9 +146,9 @@ net::ClientName client_of(const boost::json::object& object);
 std::vector<boost::json::object> objects_in(const boost::json::object& body, std::string_view name);
 
 // Convert a lease ID to and from etcdctl's hexadecimal form. Parsing throws cli::UsageError, also
-// for a number that could be a decimal ID from the JSON API.
+// for a number that seems to be a decimal ID from JSON. If in doubt, it asks the cluster.
 std::string format_lease_id(std::uint64_t id);
-std::uint64_t parse_lease_id(std::string_view text);
+std::uint64_t parse_lease_id(Context& context, std::string_view text);
 
 // Returns the IDs of the cluster's members, for shell completion. `typed` has the words after
 // `graftd client`, whose flags select the endpoints and credentials. Returns an empty list on any

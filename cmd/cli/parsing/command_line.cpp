@@ -13,6 +13,7 @@
 #include <algorithm>
 #include <array>
 #include <deque>
+#include <iterator>
 #include <ostream>
 #include <tuple>
 #include <utility>
@@ -121,6 +122,11 @@ class ArgumentTranslator {
   CommandLine::Values values() const {
     CommandLine::Values values;
     for (auto [name, value] : flags_) {
+      if (value.empty() && command_->program().spec().refuses_empty_values) {
+        throw UsageError(fmt::format(
+            "-{} has an empty value, as from an unset variable; give a value, or omit the flag",
+            name));
+      }
       if (is_format_flag(name)) {
         std::tie(name, value) = translate_format(*command_, name, value);
       }
@@ -137,6 +143,8 @@ class ArgumentTranslator {
   }
 
   const std::vector<std::string>& operands() const { return operands_; }
+
+  std::size_t operands_before_separator() const { return separator_.value_or(operands_.size()); }
 
  private:
   std::string pop() {
@@ -158,16 +166,62 @@ class ArgumentTranslator {
                : command_->program().find_flag_in_subtree(name);
   }
 
+  bool is_flag_name(const std::string& name) const {
+    return name == "h" || name == "help" || name == "help-all" || is_format_flag(name) ||
+           find_flag(name) != nullptr;
+  }
+
+  // Returns true if the last argument is the VALUE of a pair although it begins with a dash. Throws
+  // UsageError if it could also be meant as a flag.
+  bool is_last_value(const std::string& argument, const FlagArgument& flag) const {
+    if (command_->spec().operand_kind != OperandKind::key_value_pairs || !remaining_.empty() ||
+        operands_.size() % 2 == 0 || (flag.value && find_flag(flag.name) != nullptr)) {
+      return false;
+    }
+    std::vector<std::string> own_names;
+    std::ranges::transform(command_->listed_flags(), std::back_inserter(own_names), &Flag::name);
+    if (argument == "--" || is_flag_name(flag.name) ||
+        !nearest_name(flag.name, own_names).empty()) {
+      throw UsageError(fmt::format(
+          "nothing was done: {0} could be a flag or the value; write a flag before the key, or put "
+          "-- before the operands: {1} -- KEY {0}",
+          flag.value ? "-" + flag.name + "=..." : argument,
+          short_name(*command_)));
+    }
+    return true;
+  }
+
+  // A word processor turns the hyphen of a flag into a dash, and the flag would become an operand.
+  void reject_typographic_dash(const std::string& argument) const {
+    for (const std::string_view dash : {"\u2013", "\u2014", "\u2212"}) {
+      const std::optional<FlagArgument> flag = argument.starts_with(dash)
+                                                   ? split_flag("-" + argument.substr(dash.size()))
+                                                   : std::nullopt;
+      if (flag && is_flag_name(flag->name)) {
+        throw UsageError(fmt::format(
+            "{0}{1} does not begin with a hyphen; write -{1}, or put -- before it if it is data",
+            dash,
+            flag->name));
+      }
+    }
+  }
+
   void parse_argument() {
     const std::string argument = pop();
     const std::optional<FlagArgument> flag = split_flag(argument);
-    const bool is_value_of_pair = command_->spec().operand_kind == OperandKind::key_value_pairs &&
-                                  remaining_.empty() && operands_.size() % 2 == 1 &&
-                                  !(flag && flag->value && find_flag(flag->name) != nullptr);
-    if (!flag || flags_ended_ || is_value_of_pair) {
+    if (separator_) {
+      parse_command_or_operand(argument);
+    } else if (!flag || is_last_value(argument, *flag)) {
+      reject_typographic_dash(argument);
       parse_command_or_operand(argument);
     } else if (argument == "--") {
-      flags_ended_ = true;
+      separator_ = operands_.size();
+    } else if (command_->spec().operand_kind == OperandKind::name_and_program &&
+               operands_.size() > 1) {
+      throw UsageError(
+          fmt::format("-{} could be meant for {} or for its program; put -- before the program",
+                      flag->name,
+                      short_name(*command_)));
     } else if (flag->name == "h" || flag->name == "help") {
       help_ = HelpForm::brief;
     } else if (flag->name == "help-all") {
@@ -183,7 +237,7 @@ class ArgumentTranslator {
 
   void parse_command_or_operand(const std::string& word) {
     const bool has_own_operands = command_->spec().operand_kind == OperandKind::beside_subcommands;
-    const bool is_first = flags_.empty() && operands_.empty() && !flags_ended_;
+    const bool is_first = flags_.empty() && operands_.empty() && !separator_;
     const Command* next = has_own_operands && !is_first ? nullptr : command_->find_command(word);
     if (next != nullptr) {
       command_ = next;
@@ -267,7 +321,7 @@ class ArgumentTranslator {
   std::deque<std::string> remaining_;
   std::vector<std::pair<std::string, std::string>> flags_;
   std::vector<std::string> operands_;
-  bool flags_ended_ = false;
+  std::optional<std::size_t> separator_;  // The number of operands before `--`.
   std::optional<HelpForm> help_;
 };
 
@@ -320,6 +374,7 @@ void CommandLine::parse(const std::vector<std::string>& arguments) {
   }
   values_ = translator.values();
   operands_ = translator.operands();
+  operands_before_separator_ = translator.operands_before_separator();
   std::deque<const Command*> selected;  // The commands whose flags apply, outermost first.
   for (const Command* each = command_; each != nullptr; each = each->flag_parent()) {
     selected.push_front(each);
@@ -340,7 +395,11 @@ void CommandLine::parse(const std::vector<std::string>& arguments) {
 void CommandLine::read_environment(const Command& command) {
   for (const Flag& flag : command.flags_) {
     std::string variable = flag.env_var();
-    if (variable.empty() || values_.contains(&flag)) {
+    if (values_.contains(&flag)) {
+      continue;
+    }
+    if (variable.empty()) {
+      reject_ignored_variable(flag);
       continue;
     }
     const std::string& name = flag.name();
@@ -352,6 +411,20 @@ void CommandLine::read_environment(const Command& command) {
       values_[&flag].push_back(checked_value(flag, variable, value));
       origins_[name] = fmt::format("set by {} in the environment", variable);
     }
+  }
+}
+
+// The nodes read GRAFTD_VIZOR, so it is commonly exported in the shell that also runs the client.
+void CommandLine::reject_ignored_variable(const Flag& flag) const {
+  const std::string variable = env_var_for_flag(flag.name());
+  if (command_->program().spec().refuses_ignored_variables && variable != "GRAFTD_VIZOR" &&
+      !std::ranges::contains(program_variable::all, variable) &&
+      is_flag_value(environment_(variable).value_or(""))) {
+    throw UsageError(fmt::format("{} is set, but {} does not read it; pass -{}, or unset {}",
+                                 variable,
+                                 short_name(*command_),
+                                 flag.name(),
+                                 variable));
   }
 }
 
@@ -419,7 +492,8 @@ int CommandLine::run(const Streams& streams) const {
     return owner->action_({.command = *command_,
                            .operands = operands_,
                            .environment = environment_,
-                           .streams = streams});
+                           .streams = streams,
+                           .operands_before_separator = operands_before_separator_});
   } catch (const UsageError& error) {
     throw UsageError(with_origin(error.what()));
   }

@@ -43,6 +43,7 @@ class CommandLine {
 
  private:
   void read_environment(const Command& command);
+  void reject_ignored_variable(const Flag& flag) const;
   void read_config_file(const Command& command);
   // Returns the arguments for CLI11: `COMMAND --flag=value... SUBCOMMAND...`. They omit the
   // operands, because CLI11 would read one such as "[a,b]" as a list.
@@ -56,6 +57,7 @@ class CommandLine {
   std::optional<HelpForm> help_;
   Values values_;
   std::vector<std::string> operands_;
+  std::size_t operands_before_separator_ = 0;
   // For each flag that was not set on the command line: "set in line 3 of node0.conf".
   std::map<std::string, std::string> origins_;
 };

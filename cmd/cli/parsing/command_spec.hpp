@@ -34,9 +34,12 @@ enum class OperandKind : std::uint8_t {
   // The operands are user data, so -h after an operand is an error. Otherwise a script that passes
   // "-h" as data would print the help and exit with 0 without doing anything.
   data,
-  // Data in KEY VALUE pairs. If the last argument follows a KEY, it is taken as the VALUE even if
-  // it looks like a flag, so that `put KEY "$value"` is safe. Only -flag=value remains a flag.
+  // Data in KEY VALUE pairs, of which the only value may be omitted. A last argument that follows a
+  // KEY can therefore be meant as its VALUE or as a flag. It is an error if it resembles a flag of
+  // the program, and any other word with a dash is the VALUE. Only -flag=value remains a flag.
   key_value_pairs,
+  // A name, and then a program with its arguments. A flag among those is an error without `--`.
+  name_and_program,
 };
 
 // The constructor argument of a Command: everything about a command except its flags and action.
@@ -74,6 +77,11 @@ struct CommandSpec {
   bool defaults_to_help = false;
   // Subcommands accept this command's flags, but their help does not list them.
   bool unlisted_in_subcommands = false;
+  // For a program: an empty value on the command line is an error. It usually comes from an unset
+  // shell variable, and would lift the limit that the flag was meant to set.
+  bool refuses_empty_values = false;
+  // For a program: GRAFTD_<FLAG> is an error if that flag has no variable and is not given.
+  bool refuses_ignored_variables = false;
 };
 
 // The argument of a command's action: the selected command, its positional arguments (operands),
@@ -83,6 +91,7 @@ struct Invocation {
   const std::vector<std::string>& operands;
   const Environment& environment;
   const Streams& streams;
+  std::size_t operands_before_separator = 0;  // The remaining operands followed `--`.
 };
 
 // A callback that runs a command with its parsed and validated `Options` and returns the exit code.

@@ -3,7 +3,10 @@
 #include "core/text/json_writer.hpp"
 
 #include <algorithm>
+#include <cerrno>
+#include <fcntl.h>
 #include <iostream>
+#include <unistd.h>
 #include <utility>
 
 namespace graftd::cli {
@@ -60,7 +63,7 @@ EscapingBuffer::int_type EscapingBuffer::overflow(int_type c) {
 int EscapingBuffer::sync() {
   const std::lock_guard lock(mutex_);
   const std::string pending = std::exchange(partial_character_, {});
-  return write_escaped(pending) ? target_.pubsync() : -1;
+  return write_escaped(pending) && note_result(target_.pubsync() == 0) ? 0 : -1;
 }
 
 // Writes once, so that a line on an unbuffered stream is not interleaved with other output.
@@ -76,14 +79,33 @@ bool EscapingBuffer::write_escaped(std::string_view text) {
 }
 
 bool EscapingBuffer::write_to_target(std::string_view bytes) {
-  return bytes.empty() || target_.sputn(bytes.data(), std::ssize(bytes)) == std::ssize(bytes);
+  return bytes.empty() ||
+         note_result(target_.sputn(bytes.data(), std::ssize(bytes)) == std::ssize(bytes));
+}
+
+bool EscapingBuffer::note_result(bool is_written) {
+  if (!is_written && error_ == 0) {
+    error_ = errno;
+  }
+  return is_written;
 }
 
 // The buffers are never destroyed, because the streams are flushed after all static destructors.
 void escape_standard_streams() {
+  for (const int fd : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) {
+    if (::fcntl(fd, F_GETFD) < 0) {
+      // This gets the lowest free number. With the opposite mode, its use still fails with EBADF.
+      ::open("/dev/null", fd == STDIN_FILENO ? O_WRONLY : O_RDONLY);
+    }
+  }
   for (std::ostream* stream : {&std::cout, &std::cerr}) {
     stream->rdbuf(new EscapingBuffer(*stream->rdbuf()));
   }
+}
+
+std::error_code flush_standard_output() {
+  std::cout.flush();
+  return {dynamic_cast<EscapingBuffer&>(*std::cout.rdbuf()).error(), std::generic_category()};
 }
 
 void write_verbatim(std::ostream& out, std::string_view bytes) {

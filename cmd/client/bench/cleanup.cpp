@@ -50,8 +50,7 @@ class KeyDeleter {
   void run_worker(std::size_t target) {
     http::Client connection = make_client(target);
     while (const std::optional<Task> task = next_task()) {
-      const auto response =
-          connection.call(make_delete_request(options_.api, task->key), env_.timeout);
+      const auto response = connection.call(make_delete_request(options_, task->key), env_.timeout);
       const bool from_node =
           response && (options_.api == Api::etcd || http::is_from_node(*response));
       const bool deleted = from_node && response->status == 200;
@@ -80,7 +79,8 @@ class KeyDeleter {
     Task task{.key = keys_.back()};
     keys_.pop_back();
     if (env_.reporter != nullptr) {
-      task.operation_id = env_.reporter->emit_invoke("del", key_name(task.key), std::nullopt);
+      task.operation_id =
+          env_.reporter->emit_invoke("del", key_name(options_, task.key), std::nullopt);
     }
     return task;
   }

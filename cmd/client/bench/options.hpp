@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <string>
 
 namespace graftd::cli {
 class Command;
@@ -41,7 +42,8 @@ struct Options {
   bool sessions = false;       // Writes carry an Idempotency-Key, for deduplication.
   bool keep_keys = false;      // Do not delete the written keys afterward.
   Api api = Api::graftd;
-  std::uint64_t seed = 1;  // Random seed for keys and values.
+  std::string key_prefix = "bench-";  // Followed by the key's number.
+  std::uint64_t seed = 1;             // Random seed for keys and values.
 };
 
 // Declares the workload flags of `client bench` on `command`. Parsing stores their values in

@@ -121,7 +121,7 @@ bool RequestGenerator::encode_next(std::string& text,
                                    std::uint64_t sequence) {
   const bool is_read = random_.below(100) < options_.reads_percent;
   key_number_ = keys_.next(random_);
-  key_ = key_name(key_number_);
+  key_ = key_name(options_, key_number_);
   value_.clear();
   if (!is_read) {
     append_value(value_, options_.value_bytes);
@@ -159,13 +159,17 @@ bool RequestGenerator::encode_next(std::string& text,
   return false;
 }
 
-std::string key_name(std::uint64_t number) { return fmt::format("bench-{}", number); }
+std::string key_name(const Options& options, std::uint64_t number) {
+  return fmt::format("{}{}", options.key_prefix, number);
+}
 
-http::Request make_delete_request(Api api, std::uint64_t key) {
+http::Request make_delete_request(const Options& options, std::uint64_t number) {
+  const std::string key = key_name(options, number);
+  const bool is_etcd = options.api == Api::etcd;
   http::Request request;
-  request.method = api == Api::etcd ? "POST" : "DELETE";
-  request.target = api == Api::etcd ? "/v3/kv/deleterange" : "/v1/kv/" + key_name(key);
-  request.body = api == Api::etcd ? "{\"key\":\"" + net::encode_base64(key_name(key)) + "\"}" : "";
+  request.method = is_etcd ? "POST" : "DELETE";
+  request.target = is_etcd ? "/v3/kv/deleterange" : "/v1/kv/" + key;
+  request.body = is_etcd ? "{\"key\":\"" + net::encode_base64(key) + "\"}" : "";
   return request;
 }
 

@@ -49,7 +49,7 @@ class RequestGenerator {
   // Returns the key of the most recently generated request.
   const std::string& key() const { return key_; }
 
-  // Returns the number in the key of the most recently generated request: 42 for "bench-42".
+  // Returns the number in the key of the most recently generated request.
   std::uint64_t key_number() const { return key_number_; }
 
   // Returns the value that the most recently generated request writes; empty for a read.
@@ -71,11 +71,11 @@ class RequestGenerator {
   std::string body_;
 };
 
-// Returns the name of the benchmark key with this number, for example "bench-42".
-std::string key_name(std::uint64_t number);
+// Returns the name of the benchmark key with this number.
+std::string key_name(const Options& options, std::uint64_t number);
 
-// Returns the request that deletes the benchmark key with the number `key` through `api`.
-http::Request make_delete_request(Api api, std::uint64_t key);
+// Returns the request that deletes the benchmark key with this number.
+http::Request make_delete_request(const Options& options, std::uint64_t number);
 
 // Returns the label under which a failed response is counted: the HTTP status, followed by the
 // error code from `body` if there is one, as in "503 no_quorum" or "504". Returns an empty string

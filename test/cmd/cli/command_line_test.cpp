@@ -113,8 +113,12 @@ TEST_CASE("help is recognized in each of its spellings, also among flags") {
   CHECK(parse_sample({"node", "--", "-h"}).operands == Args{"-h"});
 }
 
-TEST_CASE("the last argument of put is a value, not a flag, if a value is expected") {
-  for (const std::string value : {"-h", "--help", "-x=y", "-local", "-endpoints", "--", "-"}) {
+TEST_CASE("the last argument of put is the expected value, unless it resembles a flag") {
+  for (const std::string word : {"-h", "--help", "-local", "-endpoints", "-endpionts", "--"}) {
+    CHECK(usage_error({"client", "set", "k", word}).contains("could be a flag or the value"));
+    CHECK(parse_sample({"client", "set", "--", "k", word}).operands == Args{"k", word});
+  }
+  for (const std::string value : {"-x", "-x=y", "- item", "-----BEGIN KEY-----", "-"}) {
     CHECK(parse_sample({"client", "set", "k", value}).operands == Args{"k", value});
     CHECK(
         parse_sample({"client", "-endpoints", "a", "put", "-w", "a", "-5", "b", value}).operands ==

@@ -8,8 +8,7 @@
 
 namespace graftd::bench {
 
-// Returns the key "bench-N", where N is `n` modulo 10,000. `graftd client bench` names its keys the
-// same way.
+// Returns the key "bench-N", where N is `n` modulo 10,000.
 std::string sample_key(std::size_t n);
 
 // Returns `count` entries of term 2 that follow `prev`, with valid log hashes. Each is a put of one

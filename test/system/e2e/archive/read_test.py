@@ -95,7 +95,8 @@ class Basics(ArchiveCase):
         source, archive = self.start_source()
         archive.start().catch_up()
         output("client", "-endpoints", source.client_url, "bench", "-count", 1005, "-keys", 1, "-keep")
-        history = ("client", "history", "-from", archive.catch_up().path, "bench-0")
+        key = output("client", "-endpoints", source.client_url, "ls", "bench-").strip()
+        history = ("client", "history", "-from", archive.catch_up().path, key)
         rows = output(*history).splitlines()[1:]
         self.assertEqual(["(-until shows it)" in row for row in rows], [False] * 1000 + [True] * 5)
         self.assertIn(json_lines(*history)[-1]["value"][:40], output(*history, "-until", rows[-1].split()[0]))

@@ -8,6 +8,17 @@ from harness import Cluster, clean_environment, graftd, wait_until
 
 
 class Bench(unittest.TestCase):
+    def test_a_run_touches_neither_the_keys_of_users_nor_those_of_another_run(self):
+        with Cluster(1) as cluster:
+            cluster.start().client("put", "bench-0", "mine", "bench-1", "mine").check_returncode()
+            bench = ("bench", "-count", "20", "-keys", "2")
+            cluster.client(*bench, "-keep").check_returncode()
+            before = cluster.client("get", "-prefix", "-json", "").stdout
+            self.assertEqual((before.count(b"\n"), before.count(b'"mine"')), (4, 2))
+            for api in ("graftd", "etcd"):
+                cluster.client(*bench, "-api", api).check_returncode()
+                self.assertEqual(cluster.client("get", "-prefix", "-json", "").stdout, before)
+
     def test_an_interrupt_during_warm_up_deletes_the_benchmark_keys(self):
         with Cluster(1) as cluster:
             cluster.start()

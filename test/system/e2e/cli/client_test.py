@@ -103,14 +103,11 @@ class ArgumentsAndOutput(unittest.TestCase):
             run_against([server], "put", "a/b c%", "[1,2]")
             run_against([server], "put", "k", "-", stdin=b"\x00from stdin\n")
             run_against([server], "put", "k", "--", "-v")
-            run_against([server], "put", "k", "@@at")
-            run_against([server], "put", "k", f"@{__file__}")
+            run_against([server], "put", "k", "--", "@at")
             run_against([server], "put", "k", "-5")
             bodies = [body for _, _, body in server.requests]
             self.assertTrue(server.requests[0][1].startswith("/v1/kv/a%2Fb%20c%25?"))
-            with open(__file__, "rb") as file:
-                self.assertEqual(bodies, [b"[1,2]", b"\x00from stdin\n", b"-v", b"@at",
-                                          file.read(), b"-5"])
+            self.assertEqual(bodies, [b"[1,2]", b"\x00from stdin\n", b"-v", b"@at", b"-5"])
 
     def test_several_pairs_are_one_request(self):
         with Server(200) as server:

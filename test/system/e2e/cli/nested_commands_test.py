@@ -77,5 +77,5 @@ def test_the_program_inherits_the_descriptors_of_the_caller_and_no_others(launch
 
 def test_no_variable_changes_what_a_subcommand_of_the_client_does(cluster):
     variables = {"GRAFTD_PREFIX": "1", "GRAFTD_YES": "1", "GRAFTD_ENDPOINTS": cluster.endpoints()}
-    run_graftd("client", "del", "col", environment=variables).check_returncode()
+    assert run_graftd("client", "del", "col", environment=variables).returncode == 2
     assert cluster.client("get", "color").stdout == b"new\n"

@@ -39,9 +39,9 @@ class AliasesAndOperands(unittest.TestCase):
             self.assertEqual(run_against([server], "put", "k", stdin=b"").returncode, 2)
             self.assertEqual(len(server.requests), 1)
 
-    def test_put_accepts_a_value_that_looks_like_a_flag(self):
+    def test_put_accepts_a_value_with_a_dash_that_resembles_no_flag(self):
         with Server(200) as server:
-            for value in ("-h", "--help", "-x", "-local", "--", "--version"):
+            for value in ("-x", "-rw-r--r--", "-----BEGIN KEY-----", "--version", "-" * 100_000):
                 self.assertEqual(run_against([server], "put", "k", value).returncode, 0, value)
                 self.assertEqual(server.requests[-1][2], value.encode())
 
@@ -59,16 +59,13 @@ class AliasesAndOperands(unittest.TestCase):
 class PutValues(unittest.TestCase):
     def test_unreadable_or_oversized_input_is_rejected_without_a_request(self):
         with Server(200) as server:
-            for operand, reason in ((f"@{os.path.dirname(os.path.abspath(__file__))}", b"Is a directory"),
-                                    ("@home", b"No such file"), ("@/dev/zero", b"exceeds 16 MiB")):
-                run = run_against([server], "put", "k", operand)
+            for path, reason in (("/", b"Is a directory"), ("/dev/zero", b"exceeds 16 MiB")):
+                source = os.open(path, os.O_RDONLY)
+                run = subprocess.run([graftd(), "client", "-endpoints", server.endpoint, "put", "k",
+                                      "-"], stdin=source, capture_output=True, timeout=30)
+                os.close(source)
                 self.assertEqual(run.returncode, 2, run.stderr)
                 self.assertIn(reason, run.stderr)
-            directory = os.open(os.path.dirname(os.path.abspath(__file__)), os.O_RDONLY)
-            run = subprocess.run([graftd(), "client", "-endpoints", server.endpoint, "put", "k",
-                                  "-"], stdin=directory, capture_output=True, timeout=30)
-            os.close(directory)
-            self.assertEqual(run.returncode, 2, run.stderr)
             self.assertEqual(server.requests, [])
 
     def test_key_equals_value_suggests_separate_operands(self):
