@@ -11,10 +11,12 @@
 #include "cmd/vizor/check.hpp"
 #include "cmd/vizor/docker_socket.hpp"
 #include "cmd/vizor/local_nodes.hpp"
+#include "cmd/vizor/recording_files.hpp"
 #include "cmd/vizor/replay_process.hpp"
 #include "cmd/vizor/token.hpp"
 #include "cmd/vizor/ui_commands.hpp"
 #include "cmd/vizor/vizor_log.hpp"
+#include "core/text/ascii.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/signal_set.hpp>
@@ -160,28 +162,18 @@ void check_assets(const std::string& directory) {
   }
 }
 
-void load_replay(viz::server::Server& server,
-                 const std::vector<std::string>& files,
-                 const std::string& events) {
-  const viz::check::FileStats stats = server.replay(events);
-  if (stats.events == 0) {
-    throw std::runtime_error(
-        fmt::format("no events found in {}; vizor replay expects the output of `graftd node "
-                    "-events FILE`",
-                    files.front()));
-  }
-  std::cout << "vizor: replaying " << stats.events << " events";
-  if (stats.unparsed > 0) {
-    std::cout << "; " << stats.unparsed << " lines are not events; the first is line "
-              << stats.first_unparsed_line;
-  }
-  std::cout << "\n";
+// The server keeps its own copy of the events, so the recording is released after loading.
+void load_replay(viz::server::Server& server, const std::vector<std::string>& files) {
+  RecordingFiles input(files);
+  server.replay(input.recording());
+  std::cout << "vizor: replaying " << input.events() << " events\n" << input.notes();
 }
 
 // Returns true if a flag with an optional value was enabled without one. The parser substitutes
 // "auto" on the command line; an environment variable may hold a word such as "true".
 bool is_value_omitted(const std::string& value) {
-  return value == "auto" || value == "true" || value == "1" || value == "yes" || value == "on";
+  const std::string word = to_lower(value);
+  return word == "auto" || word == "true" || word == "1" || word == "yes" || word == "on";
 }
 
 // Parses a listen address. With -certs or -insecure the host defaults to all interfaces; otherwise
@@ -319,13 +311,10 @@ int serve(const ServeConfig& config) {
   options.logger = log_vizor_notice;
   options.replay_scenario = replay_in_child;
   apply_credentials(config.credentials, config.insecure, options);
-  // A recording can be large and the server keeps its own parsed copy, so this text is released
-  // after loading.
-  std::string events = read_event_files(config.replay_files);
   boost::asio::io_context loop(1);
   viz::server::Server server(loop, options);
   if (!config.replay_files.empty()) {
-    load_replay(server, config.replay_files, std::exchange(events, {}));
+    load_replay(server, config.replay_files);
   }
   server.listen();
   boost::asio::signal_set signals(loop, SIGINT, SIGTERM);
@@ -403,7 +392,8 @@ cli::Command& declare_vizor(cli::Command& graftd, cli::OptionsHandler<ServeConfi
                           .operands = "[COMMAND] [flags]",
                           .summary = "web UI: collect, check and visualize the nodes' events",
                           .sections = {{"Event sources", event_sources_help}},
-                          .examples = serve_examples});
+                          .examples = serve_examples,
+                          .refuses_empty_values = true});
   ServeFlags& flags = vizor.make_state<ServeFlags>();
   declare_serve_flags(vizor, flags);
   vizor.set_action([&flags, handler = std::move(handler)](const cli::Invocation& invocation) {

@@ -407,9 +407,9 @@ void Server::listen() {
   impl_->open_sources();
 }
 
-check::FileStats Server::replay(std::string_view text) {
+void Server::replay(check::Recording& recording) {
   impl_->is_replay = true;
-  return eventlog::replay_recording(text, impl_->event_log);
+  eventlog::replay_recording(recording, impl_->event_log);
 }
 
 void Server::write_recording(std::ostream& out) const {

@@ -143,10 +143,9 @@ class Server {
 
   // Returns the address at which this machine reaches the server, after listen().
   HostPort local_address() const;
-  // Loads a recording, given as one graftd event per line, and freezes the displayed time at its
-  // end. Call it before listen(). Returns the numbers of event lines and unparsable lines.
-  check::FileStats replay(std::string_view text);
-  // Writes the events that are in memory to `out`, in the format that replay() loads.
+  // Loads `recording`, and freezes the displayed time at its end. Call it before listen().
+  void replay(check::Recording& recording);
+  // Writes the events that are in memory to `out`, as a recording.
   void write_recording(std::ostream& out) const;
 
   // Stops accepting HTTP connections, lets requests in progress finish for at most `grace`, closes

@@ -2,7 +2,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <optional>
 #include <string>
 
 // Finds out how much memory and how many cores the operating system lets this process use.
@@ -20,14 +19,6 @@ struct MemoryLimit {
 // limit, RLIMIT_DATA and RLIMIT_AS. The last two also count the stacks of the fixed threads, and
 // of `extra_threads` more.
 MemoryLimit find_memory_limit(std::size_t extra_threads);
-
-// Returns the smallest memory limit of this process's cgroup and its ancestors, in cgroup v1 or v2,
-// or nullopt if none can be read. Tests pass a directory as `root`, which is prepended to all
-// paths.
-std::optional<std::uint64_t> read_cgroup_memory_limit(const std::string& root = "");
-
-// Like read_cgroup_memory_limit(), for the CPU limit in cores, rounded up.
-std::optional<std::uint64_t> read_cgroup_cpu_limit(const std::string& root = "");
 
 // Returns the number of cores that the affinity mask and the cgroup let this process use.
 std::size_t usable_cores();

@@ -1,6 +1,7 @@
 #include "cmd/node/options/sizing.hpp"
 
 #include "cmd/cli/parsing/usage_error.hpp"
+#include "cmd/cli/system/cgroup.hpp"
 #include "core/kv/quota/quota.hpp"
 
 #include <doctest/doctest.h>
@@ -43,14 +44,14 @@ Options options_for_memory(std::uint64_t usable_bytes, std::uint64_t client_memo
 }  // namespace
 
 TEST_CASE_FIXTURE(FakeRoot, "the cgroup v2 limit is the smallest among the ancestors") {
-  CHECK(!read_cgroup_memory_limit(root));
+  CHECK(!cli::read_cgroup_memory_limit(root));
   write("/proc/self/mountinfo", "30 1 0:26 / /sys/fs/cgroup rw shared:4 - cgroup2 cgroup2 rw");
   write("/proc/self/cgroup", "0::/pods/one");
   write("/sys/fs/cgroup/pods/one/memory.max", "max");
-  CHECK(!read_cgroup_memory_limit(root));
+  CHECK(!cli::read_cgroup_memory_limit(root));
   write("/sys/fs/cgroup/pods/memory.max", "5000");
   write("/sys/fs/cgroup/other/memory.max", "1000");
-  CHECK(read_cgroup_memory_limit(root) == 5000);
+  CHECK(cli::read_cgroup_memory_limit(root) == 5000);
 }
 
 TEST_CASE_FIXTURE(FakeRoot, "the cgroup v1 limit includes ancestors that are not mounted") {
@@ -58,26 +59,26 @@ TEST_CASE_FIXTURE(FakeRoot, "the cgroup v1 limit includes ancestors that are not
         "31 1 0:27 /docker/a /sys/fs/cgroup/memory rw - cgroup cgroup rw,memory");
   write("/proc/self/cgroup", "5:cpu,cpuacct:/other\n4:memory:/docker/a");
   write("/sys/fs/cgroup/memory/memory.limit_in_bytes", "9000");
-  CHECK(read_cgroup_memory_limit(root) == 9000);
+  CHECK(cli::read_cgroup_memory_limit(root) == 9000);
   write("/sys/fs/cgroup/memory/memory.stat", "cache 1\nhierarchical_memory_limit 7000");
-  CHECK(read_cgroup_memory_limit(root) == 7000);
+  CHECK(cli::read_cgroup_memory_limit(root) == 7000);
 }
 
 TEST_CASE_FIXTURE(FakeRoot, "the CPU limit of a cgroup is rounded up to cores") {
   write("/proc/self/mountinfo", "30 1 0:26 / /sys/fs/cgroup rw shared:4 - cgroup2 cgroup2 rw");
   write("/proc/self/cgroup", "0::/pods/one");
   write("/sys/fs/cgroup/pods/one/cpu.max", "max 100000");
-  CHECK(!read_cgroup_cpu_limit(root));
+  CHECK(!cli::read_cgroup_cpu_limit(root));
   write("/sys/fs/cgroup/pods/cpu.max", "250000 100000");
-  CHECK(read_cgroup_cpu_limit(root) == 3);
+  CHECK(cli::read_cgroup_cpu_limit(root) == 3);
   write("/proc/self/mountinfo", "31 1 0:27 / /v1 rw - cgroup cgroup rw,cpu,cpuacct");
   write("/proc/self/cgroup", "5:cpu,cpuacct:/a");
   write("/v1/cpu.cfs_quota_us", "-1");
   write("/v1/cpu.cfs_period_us", "100000");
-  CHECK(!read_cgroup_cpu_limit(root));
+  CHECK(!cli::read_cgroup_cpu_limit(root));
   write("/v1/a/cpu.cfs_quota_us", "10000");
   write("/v1/a/cpu.cfs_period_us", "100000");
-  CHECK(read_cgroup_cpu_limit(root) == 1);
+  CHECK(cli::read_cgroup_cpu_limit(root) == 1);
 }
 
 TEST_CASE("a full store, the log and the clients fit, wherever the line is") {

@@ -1,30 +1,15 @@
 #include "viz/raft/check/check_files.hpp"
 
+#include "net/encoding/text.hpp"
 #include "viz/event.hpp"
 
 #include <algorithm>
-#include <map>
-#include <optional>
 #include <queue>
-#include <string>
-#include <tuple>
 #include <utility>
-#include <vector>
 
 namespace graftd::viz::check {
 
 namespace {
-
-// An event line and its sort keys.
-struct RecordedLine {
-  std::uint64_t incarnation = 0;
-  std::uint64_t seq = 0;
-  HlcTime hlc;  // The key for merging nodes; derived from `number` in an ordered recording.
-  std::uint64_t number = 0;  // The field `n`, or 0 if it is absent.
-  std::string_view text;
-};
-
-using LinesByNode = std::map<std::string, std::vector<RecordedLine>>;
 
 // Parses a line for ordering. The `node.stat` events that bypassed a slow disk have no sequence
 // number, so they form a separate stream that is ordered by monotonic time.
@@ -41,86 +26,95 @@ bool is_blank(std::string_view text) {
   return text.find_first_not_of(" \t\r") == std::string_view::npos;
 }
 
-// Groups the event lines of `text` by stream_key() and sorts each group into the order of emission.
-LinesByNode index_lines(std::string_view text, FileStats& stats) {
-  LinesByNode nodes;
-  bool numbered = true;
-  std::optional<std::uint64_t> last;
-  std::uint64_t line_number = 0;
+}  // namespace
+
+Recording::Recording(std::function<void()> on_progress) : on_progress_(std::move(on_progress)) {}
+
+void Recording::add_lines(std::string_view text, FileStats& stats) {
   while (!text.empty()) {
     const std::size_t end = std::min(text.find('\n'), text.size());
-    const std::string_view line = text.substr(0, end);
+    const std::string_view line = net::skip_byte_order_mark(text.substr(0, end));
     text.remove_prefix(std::min(end + 1, text.size()));
-    ++line_number;
+    ++stats.lines;
     if (is_blank(line) || is_arrival_marker(line)) {
       continue;
     }
     if (const std::optional<Event> event = parse_event_line(line); event && event->seq != 0) {
-      const std::optional<std::uint64_t> record_number = event->recorded_number;
-      numbered = numbered && record_number && (!last || *last < *record_number);
-      last = record_number;
-      nodes[stream_key(*event)].push_back(
-          {event->incarnation, event->seq, event->hlc, record_number.value_or(0), line});
+      add_event(*event, line);
       ++stats.events;
     } else {
       if (stats.unparsed == 0) {
-        stats.first_unparsed_line = line_number;
+        stats.first_unparsed_line = stats.lines;
+        stats.is_first_unparsed_text = net::is_text(line);
       }
       ++stats.unparsed;
     }
   }
-  for (auto& [name, lines] : nodes) {
-    for (RecordedLine& line : lines) {
-      if (numbered) {
-        line.hlc = HlcTime{static_cast<std::int64_t>(line.number), 0};
-      }
-    }
-    std::stable_sort(lines.begin(), lines.end(), [](const RecordedLine& a, const RecordedLine& b) {
-      return std::pair(a.incarnation, a.seq) < std::pair(b.incarnation, b.seq);
-    });
-  }
-  return nodes;
 }
 
-// Points to the next line of one node. The comparison is reversed so that std::priority_queue
-// yields the earliest line first.
-struct MergeCursor {
-  HlcTime hlc;
-  const std::vector<RecordedLine>* lines = nullptr;
-  std::size_t index = 0;
+void Recording::add_event(const Event& event, std::string_view line) {
+  const std::optional<std::uint64_t> number = event.recorded_number;
+  is_numbered_ = is_numbered_ && number && (!last_number_ || *last_number_ < *number);
+  last_number_ = number;
+  auto* copy = static_cast<char*>(memory_.allocate(line.size(), 1));
+  std::ranges::copy(line, copy);
+  streams_[stream_key(event)].push_back(
+      {event.incarnation, event.seq, event.hlc, number.value_or(0), {copy, line.size()}});
+  count_progress(line);
+}
 
-  bool operator<(const MergeCursor& other) const { return other.hlc < hlc; }
-};
+void Recording::count_progress(std::string_view line) {
+  unreported_bytes_ += line.size();
+  if (unreported_bytes_ >= (1U << 20)) {
+    unreported_bytes_ = 0;
+    on_progress_();
+  }
+}
 
-}  // namespace
+void Recording::for_each_line(const std::function<void(std::string_view line)>& on_line) {
+  // The comparison is reversed so that std::priority_queue yields the earliest line first.
+  struct Cursor {
+    HlcTime time;
+    const std::deque<Line>* lines = nullptr;
+    std::size_t index = 0;
 
-FileStats for_each_event_line(std::string_view text,
-                              const std::function<void(std::string_view line)>& on_line) {
-  FileStats stats;
-  const LinesByNode nodes = index_lines(text, stats);
-  std::priority_queue<MergeCursor> cursors;
-  for (const auto& [name, lines] : nodes) {
-    cursors.push({lines.front().hlc, &lines, 0});
+    bool operator<(const Cursor& other) const { return other.time < time; }
+  };
+
+  std::priority_queue<Cursor> cursors;
+  const auto push = [&](const std::deque<Line>& lines, std::size_t index) {
+    if (index < lines.size()) {
+      const Line& line = lines[index];
+      const HlcTime position{static_cast<std::int64_t>(line.number), 0};
+      cursors.push({is_numbered_ ? position : line.hlc, &lines, index});
+    }
+  };
+  const auto is_earlier = [](const Line& a, const Line& b) {
+    return std::pair(a.incarnation, a.seq) < std::pair(b.incarnation, b.seq);
+  };
+  for (auto& [name, lines] : streams_) {
+    if (!std::ranges::is_sorted(lines, is_earlier)) {  // Sorting needs memory.
+      std::ranges::stable_sort(lines, is_earlier);
+    }
+    push(lines, 0);
   }
   while (!cursors.empty()) {
-    const MergeCursor cursor = cursors.top();
+    const Cursor cursor = cursors.top();
     cursors.pop();
-    on_line((*cursor.lines)[cursor.index].text);
-    if (const std::size_t next = cursor.index + 1; next < cursor.lines->size()) {
-      cursors.push({(*cursor.lines)[next].hlc, cursor.lines, next});
-    }
+    const std::string_view line = (*cursor.lines)[cursor.index].text;
+    on_line(line);
+    count_progress(line);
+    push(*cursor.lines, cursor.index + 1);
   }
-  return stats;
 }
 
-FileStats check_lines(std::string_view text, Checker& checker) {
-  const FileStats stats = for_each_event_line(text, [&](std::string_view line) {
+void check_recording(Recording& recording, Checker& checker) {
+  recording.for_each_line([&](std::string_view line) {
     if (std::optional<Event> event = parse_event_text(line)) {
       checker.add(std::move(*event), 0);
     }
   });
   checker.finish();
-  return stats;
 }
 
 }  // namespace graftd::viz::check

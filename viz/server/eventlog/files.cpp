@@ -278,14 +278,13 @@ std::uint64_t restore(const EventFiles& files,
   return documents;
 }
 
-check::FileStats replay_recording(std::string_view text, EventLog& event_log) {
-  const check::FileStats stats = check::for_each_event_line(text, [&](std::string_view line) {
+void replay_recording(check::Recording& recording, EventLog& event_log) {
+  recording.for_each_line([&](std::string_view line) {
     if (auto event = ingest::parse_event_line(line)) {
       event_log.replay(std::move(*event));
     }
   });
   event_log.finish_replay();
-  return stats;
 }
 
 }  // namespace graftd::viz::eventlog

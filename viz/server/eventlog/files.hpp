@@ -115,9 +115,8 @@ std::uint64_t restore(const EventFiles& files,
                       ingest::Ingester& ingest,
                       EventLog& event_log);
 
-// Loads a recording into `event_log` and calls finish_replay() on it. `text` holds one graftd event
-// per line, in any order; each event is treated as if it had arrived at its own wall-clock time.
-// Returns the numbers of event lines and unparsable lines.
-check::FileStats replay_recording(std::string_view text, EventLog& event_log);
+// Loads `recording` into `event_log` and calls finish_replay() on it. Each event is treated as if
+// it had arrived at its own wall-clock time.
+void replay_recording(check::Recording& recording, EventLog& event_log);
 
 }  // namespace graftd::viz::eventlog

@@ -379,7 +379,10 @@ TEST_CASE("the order of lines in a file does not matter") {
       text += line + "\n";
     }
     Checker checker(true);
-    const FileStats stats = check_lines(text + "no event\n", checker);
+    Recording recording;
+    FileStats stats;
+    recording.add_lines(text + "no event\n", stats);
+    check_recording(recording, checker);
     CHECK(stats.events == trace.lines.size());
     CHECK(stats.unparsed == 1);
     CHECK(stats.first_unparsed_line == trace.lines.size() + 1);

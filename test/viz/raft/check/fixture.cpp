@@ -86,7 +86,10 @@ const viz::check::Checker& EventTrace::checker() {
     }
     checked_lines_ = lines;
     checkers_.push_back(std::make_unique<viz::check::Checker>(true));
-    viz::check::check_lines(text, *checkers_.back());
+    viz::check::Recording recording;
+    viz::check::FileStats stats;
+    recording.add_lines(text, stats);
+    viz::check::check_recording(recording, *checkers_.back());
   }
   return *checkers_.back();
 }

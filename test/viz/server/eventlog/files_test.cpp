@@ -99,7 +99,10 @@ struct ReplayedEvent {
 // Replays a recording and returns its events in the order of the event log.
 std::vector<ReplayedEvent> replayed_events(const std::string& lines) {
   EventLog event_log;
-  replay_recording(lines, event_log);
+  viz::check::Recording recording;
+  viz::check::FileStats stats;
+  recording.add_lines(lines, stats);
+  replay_recording(recording, event_log);
   std::vector<ReplayedEvent> events;
   for (std::uint64_t number = 0; number < event_log.journal().next(); ++number) {
     const std::string_view text = event_log.journal().at(number).json;
