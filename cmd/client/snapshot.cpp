@@ -14,6 +14,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <expected>
+#include <optional>
 #include <ostream>
 #include <stdexcept>
 
@@ -44,56 +46,85 @@ void print_backup_summary(Context& context,
   }
 }
 
+// A connection to the member that is to send the backup.
 struct Source {
   HostPort endpoint;
-  bool is_healthy = false;
+  // A load balancer could lead a second connection to another member.
+  std::optional<http::Client> connection;
 };
 
-// Returns the endpoints, the healthy ones first. A member without a leader sends its local data.
-std::vector<Source> rank_sources(cli::ClusterClient& cluster) {
-  const std::vector<cli::HttpResult> results = cluster.get_from_each(
-      cluster.endpoints(), "/health?exclude=NOSPACE", std::chrono::seconds(3));
-  std::vector<Source> sources;
-  sources.reserve(results.size());
-  for (std::size_t i = 0; i < results.size(); ++i) {
-    sources.push_back(
-        {cluster.endpoints()[i], results[i].has_value() && results[i]->status == 200});
-  }
-  std::stable_partition(sources.begin(), sources.end(), std::mem_fn(&Source::is_healthy));
-  return sources;
+// Connects `source` to the first of `endpoints` that completes a linearizable read, or with -local
+// to the first that responds. A member without a leader would send its stale data.
+cli::CallResult find_source(const Options& options,
+                            const std::vector<HostPort>& endpoints,
+                            Source& source) {
+  cli::ClientEnv env = cli::default_client_env();
+  env.call = [&](const HostPort& endpoint, const http::Request& request, Duration timeout) {
+    source.endpoint = endpoint;
+    source.connection =
+        cli::make_node_client(endpoint, std::min<Duration>(timeout, std::chrono::seconds(1)));
+    return source.connection->call(request, timeout);
+  };
+  return cli::ClusterClient(endpoints, options.timeout, std::move(env))
+      .call("GET",
+            options.local ? "/livez" : "/v1/kv/graftd-backup-probe",
+            "",
+            "",
+            cli::RequestKind::read);
 }
 
-// Downloads a backup from the first endpoint that delivers a complete and valid one.
-int save_snapshot(Context& context, const std::string& path) {
+// Replaces the file at `path` with a complete and valid backup, or returns why there is none.
+std::expected<store::etcd::Summary, std::string> download(const HostPort& endpoint,
+                                                          http::Client& connection,
+                                                          const std::string& path) {
   http::Request request;
   request.method = "GET";
   request.target = "/v1/snapshot";
+  store::PrivateFileWriter file(path);
+  const cli::HttpResult result =
+      connection.stream(request, std::chrono::seconds(30), [&](std::string_view bytes) {
+        file.write(bytes);
+        return true;
+      });
+  if (!result.has_value() || result->status != 200 || !http::is_from_node(*result)) {
+    return std::unexpected(cli::describe_failure(endpoint, result));
+  }
+  try {
+    const store::InputFile saved(file.flush());
+    const SnapshotFile snapshot(saved.bytes(), SnapshotFile::Checksum::require);
+    file.commit();
+    return snapshot.summary();
+  } catch (const store::etcd::CorruptFileError& error) {
+    return std::unexpected(
+        fmt::format("{}: the backup is invalid: {}", to_string(endpoint), error.what()));
+  }
+}
+
+// Saves a backup from the first endpoint that is up to date and delivers one.
+int save_snapshot(Context& context, const std::string& path) {
   std::string errors;
-  for (const auto& [endpoint, is_healthy] : rank_sources(context.cluster)) {
-    store::PrivateFileWriter file(path);
-    const cli::HttpResult result =
-        cli::make_node_client(endpoint, std::chrono::seconds(1))
-            .stream(request, std::chrono::seconds(30), [&](std::string_view bytes) {
-              file.write(bytes);
-              return true;
-            });
-    if (!result.has_value() || result->status != 200 || !http::is_from_node(*result)) {
-      errors += "\n  " + cli::describe_failure(endpoint, result);
-      continue;
-    }
-    try {
-      const store::InputFile saved(file.flush());
-      const SnapshotFile snapshot(saved.bytes(), SnapshotFile::Checksum::require);
-      file.commit();
-      if (!is_healthy) {
-        context.streams.err << "graftd client: the backup may be stale, because "
-                            << to_string(endpoint) << " has failed its health check\n";
+  for (std::vector<HostPort> remaining = context.cluster.endpoints(); !remaining.empty();) {
+    Source source;
+    const cli::CallResult read = find_source(context.options, remaining, source);
+    if (const auto* unavailable = std::get_if<cli::Unavailable>(&read)) {
+      errors += "\n  " + unavailable->message;
+      if (!context.options.local) {
+        errors +=
+            "\nNo member confirmed that it has the latest writes. To save a member's data as it "
+            "is, which may be stale, add -local.";
       }
-      print_backup_summary(context, path, snapshot.summary());
-      return 0;
-    } catch (const store::etcd::CorruptFileError& error) {
-      errors += fmt::format("\n  {}: the backup is invalid: {}", to_string(endpoint), error.what());
+      break;
     }
+    const auto& response = std::get<http::Response>(read);
+    const auto saved = is_success(response) || response.status == status_not_found
+                           ? download(source.endpoint, source.connection.value(), path)
+                           : std::unexpected(cli::describe_failure(source.endpoint, response));
+    if (saved) {
+      print_backup_summary(context, path, *saved);
+      return 0;
+    }
+    errors += "\n  " + saved.error();
+    std::erase(remaining, source.endpoint);
   }
   context.streams.err << "graftd client: backup failed:" << errors << "\n";
   return exit_unavailable;

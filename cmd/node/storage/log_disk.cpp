@@ -10,7 +10,8 @@ constexpr const char* displaced_file_advice =
     "do not stop this process yet, because it may have the last copy of the data; if the path was "
     "only moved, move it back; if the other members have a quorum, remove this member, move its "
     "data directory aside and add it again; otherwise, save a backup from this member with "
-    "`etcdctl snapshot save` or `graftd client snapshot save`, and restore that on all members";
+    "`etcdctl snapshot save` or `graftd client snapshot save -local`, and restore that on all "
+    "members";
 
 }  // namespace
 

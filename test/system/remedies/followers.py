@@ -207,8 +207,8 @@ def merge_clusters(cluster, advice):
     advice.says("[Kk]eep all data directories.* back up both clusters, and merge them")
     kept = cluster.members[0]
     leaving = [one for one in cluster.members if one.header()["cluster_id"] != kept.header()["cluster_id"]]
-    cluster.shell(f"graftd client -endpoints {kept.client_address} snapshot save kept.backup")
-    cluster.shell(f"graftd client -endpoints {leaving[0].client_address} snapshot save other.backup")
+    cluster.shell(f"graftd client -endpoints {kept.client_address} snapshot save -local kept.backup")
+    cluster.shell(f"graftd client -endpoints {leaving[0].client_address} snapshot save -local other.backup")
     clear_directories(cluster, leaving)
     cluster.shell("graftd client revert -deleted -from other.backup -yes key/")
     for member in leaving:

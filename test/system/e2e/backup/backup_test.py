@@ -42,7 +42,7 @@ class Backups(unittest.TestCase):
                                  "-connections", "16", "-duration", "2s", "-keys", "100",
                                  "-keep"],
                                 stdout=subprocess.DEVNULL)
-        wait_until("the load", lambda: self.cluster.client("get", "bench-1").returncode == 0)
+        wait_until("the load", lambda: self.cluster.client("ls", "bench-").stdout)
         saved = self.cluster.client("-o", "json", "snapshot", "save", self.file)
         self.assertEqual(saved.returncode, 0, saved.stderr)
         load.wait(20)
@@ -65,7 +65,15 @@ class Backups(unittest.TestCase):
         other.kill()
         self.assertIn(marker, follower.request("GET", "/v1/snapshot").body)
 
-    def test_a_member_without_a_leader_is_the_last_choice_and_causes_a_warning(self):
+    def test_no_alarm_blocks_a_backup(self):
+        self.cluster.client("put", "a", "1")
+        for alarm in ("NOSPACE", "CORRUPT"):
+            body = json.dumps({"action": "ACTIVATE", "memberID": "1", "alarm": alarm})
+            self.assertEqual(self.cluster.nodes[0].request("POST", "/v3/maintenance/alarm", body).status, 200)
+            for node in self.cluster.nodes:
+                self.assertIn(b"has 1 key", node.client("snapshot", "save", self.file).stdout, alarm)
+
+    def test_a_member_without_a_leader_sends_a_backup_only_with_local(self):
         self.cluster.client("put", "a", "1")
         self.cluster.client("snapshot", "save", self.file)
         isolated = self.cluster.wait_leader()
@@ -73,9 +81,14 @@ class Backups(unittest.TestCase):
             if node is not isolated:
                 node.kill()
         wait_until("the loss of the leader", lambda: not isolated.is_leader())
-        saved = isolated.client("snapshot", "save", self.file)
-        self.assertEqual(saved.returncode, 0, saved.stderr)
-        self.assertIn(b"may be stale", saved.stderr)
+        before = os.stat(self.file)
+        refused = isolated.client("-timeout", "1s", "snapshot", "save", self.file)
+        self.assertEqual(refused.returncode, 3, refused.stderr)
+        self.assertIn(b"may be stale, add -local", refused.stderr)
+        self.assertEqual(os.stat(self.file), before)
+        saved = isolated.client("snapshot", "save", "-local", self.file)
+        self.assertIn(b"has 1 key", saved.stdout)
+        self.assertNotEqual(os.stat(self.file).st_ino, before.st_ino)
         healthy = self.start_restored_node()
         healthy.client("put", "b", "2")
         endpoints = f"127.0.0.1:{isolated.http_port},127.0.0.1:{healthy.http_port}"
