@@ -9,6 +9,7 @@
 #include "net/encoding/base64.hpp"
 #include "net/loop/clock.hpp"
 #include "viz/keys/archive/reader.hpp"
+#include "viz/keys/revert/controllers.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/format.h>
@@ -219,6 +220,13 @@ class Revert {
   }
 
   void write() {
+    if (!scope_.is_forced) {
+      require_stopped_controllers(client_, plan_.steps, [&](std::chrono::seconds wait) {
+        messages() << fmt::format("Checking for {} s that kube-controller-manager has stopped.\n",
+                                  wait.count())
+                   << std::flush;
+      });
+    }
     is_writing_ = true;
     cli::Progress progress(context_.streams, "Writing keys");
     write_steps(client_, plan_.steps, [&](const viz::revert::Step& step) {

@@ -4,6 +4,7 @@
 #include "net/encoding/json_text.hpp"
 #include "viz/health/diagnosis/rules.hpp"
 #include "viz/json_value.hpp"
+#include "viz/keys/revert/controllers.hpp"
 #include "viz/keys/revert/revert.hpp"
 #include "viz/keys/values/value.hpp"
 
@@ -145,6 +146,7 @@ http::Response revert_keys(const http::Request& request, etcdclient::Options clu
       });
       std::ranges::for_each(plan.steps, [&](const revert::Step& step) { add_step(rows, step); });
     } else {
+      require_stopped_controllers(client, plan.steps, [](std::chrono::seconds) {});
       write_steps(client, plan.steps, [&](const revert::Step& step) {
         if (step.skipped.empty()) {
           ++written;

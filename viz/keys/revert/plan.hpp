@@ -16,7 +16,8 @@
 
 namespace graftd::viz::revert {
 
-// Thrown if a revert cannot be planned. Nothing has been written. what() is for the operator.
+// Thrown if a revert cannot be planned or begun. Nothing has been written. what() is for the
+// operator.
 struct PlanError : std::runtime_error {
   using std::runtime_error::runtime_error;
 };

@@ -222,6 +222,17 @@ std::optional<KubernetesObject> decode_object(std::string_view value) {
   return object;
 }
 
+std::int64_t lease_duration_seconds(std::string_view value) {
+  if (const Envelope envelope(value); envelope.is_valid()) {
+    return field_of(field_of(envelope.object, 2).bytes, 2).integer.value_or(0);
+  }
+  const BoundedJson json(value);
+  boost::system::error_code error;
+  const boost::json::value* seconds =
+      json.value().find_pointer("/spec/leaseDurationSeconds", error);
+  return seconds != nullptr && seconds->is_int64() ? seconds->get_int64() : 0;
+}
+
 std::optional<std::vector<std::string>> object_lines(std::string_view value) {
   const Envelope envelope(value);
   if (!envelope.is_valid()) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -31,6 +32,9 @@ std::optional<KubernetesObject> decode_object(std::string_view value);
 // The commonly edited fields of the common kinds have their names, and the others their numbers.
 // Empty fields and managedFields are left out.
 std::optional<std::vector<std::string>> object_lines(std::string_view value);
+
+// Returns spec.leaseDurationSeconds of a Lease in protobuf or JSON, and otherwise 0.
+std::int64_t lease_duration_seconds(std::string_view value);
 
 // Returns the prefix "k8s:enc:PROVIDER:VERSION:NAME:" of an encrypted value, or an empty string.
 std::string_view encryption_prefix(std::string_view value);

@@ -28,6 +28,10 @@ const CHOICES = {
     "finalizers, and volumes can be lost",
 };
 
+const WRITING =
+  "Reverting … Before it writes a Kubernetes object, vizor checks for 15 to 45 s that " +
+  "kube-controller-manager has stopped.";
+
 /** @param {keyof typeof CHOICES} flag */
 function checkbox(flag) {
   const box = el("input", { type: "checkbox" });
@@ -201,8 +205,10 @@ function showPlanner(scope, target) {
       const request = confirmed;
       if (!request) return preview().then(() => false);
       setPlan();
-      result.replaceChildren();
-      const done = await call("POST", "/vizor/revert", {}, request);
+      result.replaceChildren(muted(WRITING));
+      const done = await call("POST", "/vizor/revert", {}, request).finally(() =>
+        result.replaceChildren(),
+      );
       result.append(
         el("p", {}, `Reverted ${formatCount(done.written)} of ${formatCount(done.writes)} keys.`),
         stepList(done, done.writes - done.written) || "",
