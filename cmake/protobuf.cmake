@@ -23,3 +23,6 @@ add_library(graftd_messages STATIC ${sources})
 target_include_directories(graftd_messages SYSTEM PUBLIC ${messages})
 target_compile_options(graftd_messages PRIVATE -fPIE -ffunction-sections -fdata-sections)
 target_link_libraries(graftd_messages PUBLIC protobuf::libprotobuf)
+
+# Runs protoc without compiling its output, for tools that only need the headers.
+add_custom_target(graftd_message_sources DEPENDS ${sources})

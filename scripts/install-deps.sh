@@ -12,6 +12,7 @@
 #   clang      sanitizers, fuzzers and clang-tidy
 #   coverage   scripts/dev/coverage.sh
 #   static     shellcheck and flake8
+#   new-files  scripts/dev/check-new-files.py
 #   machines   tests in Docker, qemu and fresh Debian systems
 #   programs   Patroni, Prometheus, hashicorp/raft, rclone and etcd client libraries
 #   manifests  tests of kubeadm and the Helm chart
@@ -51,6 +52,10 @@ for group in "$@"; do
     clang) required+=(clang-22:clang++-22 clang-tidy-22:clang-tidy-22 libclang-rt-22-dev) ;;
     coverage) required+=(gcovr:gcovr) ;;
     static) required+=(shellcheck:shellcheck flake8:flake8) ;;
+    new-files)
+      required+=(python3:python3 clang-22:clang++-22 clang-tidy-22:clang-tidy-22
+        libbenchmark-dev:benchmark/benchmark.h)
+      ;;
     machines)
       optional+=(docker.io:dockerd iptables:iptables debootstrap:debootstrap
         qemu-system-x86:qemu-system-x86_64 busybox-static cpio:cpio util-linux:unshare debhelper:dh
@@ -115,7 +120,7 @@ On Debian, scripts/install-toolchain.sh installs GCC, CMake and Node.js; it need
 require_tool GCC 16 "${cxx[@]}" -dumpversion
 require_tool CMake 4.4 cmake --version
 case " $* " in
-  *' e2e '* | *' programs '* | *' site '*) require_tool Node.js 26 node --version ;;
+  *' e2e '* | *' new-files '* | *' programs '* | *' site '*) require_tool Node.js 26 node --version ;;
 esac
 
 # apt installs modules only for the system's Python, which scripts/dev/pytest.sh therefore prefers.

@@ -176,6 +176,11 @@ def static_jobs(_build):
     return [Job("shellcheck", ["scripts/dev/shellcheck.sh"], False), Job("flake8", ["flake8"], False)]
 
 
+def new_files_jobs(_build):
+    return [Job("new_files", ["scripts/dev/check-new-files.py"]),
+            pytest_job("new_files_test", "test/check_new_files_test.py")]
+
+
 def docs_jobs(_build):
     return [pytest_job("docs_commands", f"{PAGES}::test_commands", "--numprocesses=2", "-k", "not tutorial.md", "-raP",
                        exclusive=False),
@@ -213,6 +218,8 @@ SUITES = [
     Suite("sim", "extended", "more simulator seeds, in every mode", in_background(ctest_jobs("sim")),
           targets=SIMULATORS),
     Suite("docs", "extended", "the commands in the other documents", docs_jobs, ("e2e",)),
+    Suite("new-files", "extended", "clang-tidy, ESLint, tsc and mypy on the files that were added after 0.3.0",
+          in_background(new_files_jobs), ("new-files",), targets=()),
     Suite("unit-slow", "extended", "unit tests that take seconds each", marked_unit_jobs("slow", exclusive=False),
           targets=UNIT_TESTS),
     Suite("unit-timing", "extended", "unit tests that depend on the machine's speed",

@@ -49,7 +49,7 @@ jobs:
           path: ${{ env.CCACHE_DIR }}
           key: ccache-${{ matrix.debian }}-${{ matrix.group }}-${{ github.sha }}
           restore-keys: ccache-${{ matrix.debian }}-${{ matrix.group }}-
-      - uses: mamba-org/setup-micromamba@v2 # It provides the compiler, Kubernetes, Helm and Emscripten.
+      - uses: mamba-org/setup-micromamba@v2 # It provides the compiler, mypy, Kubernetes, Helm and Emscripten.
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none

@@ -19,7 +19,7 @@ done
 # including file contains "UnifiedSource", a rule that was made for WebKit.
 build=build/UnifiedSource
 cmake --preset release -B $build --toolchain cmake/clang.cmake >/dev/null
-cmake --build $build --target graftd_messages >/dev/null # Generates the protobuf headers.
+cmake --build $build --target graftd_message_sources >/dev/null # Generates the protobuf headers.
 
 tidy() { run-clang-tidy-22 -quiet -j "$(nproc)" -p $build "$@"; }
 
