@@ -19,6 +19,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <atomic>
 #include <csignal>
 #include <iostream>
 #include <map>
@@ -34,9 +35,18 @@ namespace json = boost::json;
 constexpr Duration lock_retry_delay = std::chrono::milliseconds(100);
 constexpr Duration lock_connect_timeout = std::chrono::milliseconds(500);
 
-volatile std::sig_atomic_t pending_signal = 0;
+std::atomic<int> pending_signal = 0;
+std::atomic<bool> has_received_sigterm = false;
 
-void record_signal(int signal) { pending_signal = signal; }
+// A later signal does not replace a pending SIGTERM.
+void record_signal(int signal) {
+  if (signal == SIGTERM) {
+    has_received_sigterm = true;
+  }
+  if (pending_signal != SIGTERM) {
+    pending_signal = signal;
+  }
+}
 
 // Records SIGINT, SIGTERM and SIGHUP in pending_signal. While the lock is held, a signal is
 // forwarded to the program; before that, it ends the wait. The handlers are never uninstalled.
@@ -47,6 +57,7 @@ class SignalHandlers {
       struct sigaction action{};
 
       action.sa_handler = record_signal;
+      sigfillset(&action.sa_mask);
       ::sigaction(signal, &action, nullptr);
     }
   }
@@ -283,6 +294,10 @@ class LockClient {
     return true;
   }
 
+  SignalDeadlines signal_deadlines() const {
+    return {.sigterm_at = lease_expiry_ - ttl_ / 3, .sigkill_at = lease_expiry_ - ttl_ / 10};
+  }
+
   // Runs the program and keeps renewing the lease. Returns the program's exit code, or nullopt if
   // the program was terminated because the lease was lost or about to expire.
   std::optional<int> run_while_locked(const QueuePosition& position) {
@@ -293,24 +308,30 @@ class LockClient {
         {cli::program_variable::fence, std::to_string(position.fencing_token)},
         {cli::program_variable::key, key_},
         {cli::program_variable::lease, format_lease_id(position.lease)}};
-    SupervisedProcess program(
-        {.argv = command_, .env_vars = variables, .passed_fds = passed_fds_}, ttl_, lease_expiry_);
+    // On a terminal the program stays in our process group, so that it receives Ctrl-C and Ctrl-Z.
+    SupervisedProcess program({.argv = command_,
+                               .env_vars = variables,
+                               .passed_fds = passed_fds_,
+                               .new_process_group = ::isatty(STDIN_FILENO) == 0},
+                              signal_deadlines());
     for (;;) {
       const Instant renew_at = lease_expiry_ - ttl_ * 3 / 4;
       const Duration wait_time = std::max(renew_at - boottime_now(), Duration(1000));
-      const std::optional<int> exit_code = program.wait(is_lease_lost_ ? ttl_ : wait_time);
-      if (exit_code) {
-        const bool was_terminated = is_lease_lost_ || boottime_now() >= lease_expiry_ - ttl_ / 3;
+      const std::optional<ProgramExit> exit = program.wait(is_lease_lost_ ? ttl_ : wait_time);
+      // Signals come first: one that was sent to the process group may have caused the exit.
+      if (const int signal = pending_signal.exchange(0); signal == SIGTERM) {
+        program.shut_down();
+      } else if (signal != 0) {
+        program.forward_signal(signal);
+      } else if (exit) {
+        const bool was_terminated = is_lease_lost_ || exit->was_terminated;
         if (was_terminated && !renewal_error_.empty()) {
           context_.streams.err << "graftd client: " << renewal_error_ << "\n";
         }
-        return was_terminated ? std::nullopt : exit_code;
-      }
-      if (pending_signal != 0) {
-        program.send_signal(std::exchange(pending_signal, 0));
+        return was_terminated ? std::nullopt : std::optional(exit->code);
       } else if (!is_lease_lost_ && boottime_now() >= renew_at) {
         if (renew(position)) {
-          program.extend_deadlines(lease_expiry_);
+          program.postpone(signal_deadlines());
         } else if (is_lease_lost_) {
           program.terminate();
         } else {
@@ -383,6 +404,11 @@ int run_elect(Context& context) {
   for (;;) {
     if (const std::optional<int> exit_code = run_with_lock(context, /*retry_forever=*/true)) {
       return *exit_code;
+    }
+    if (has_received_sigterm) {
+      context.streams.err << "graftd client: lost " << context.operands.front()
+                          << "; terminated the program and left the election after SIGTERM\n";
+      return cli::signal_exit_base + SIGTERM;
     }
     context.streams.err << "graftd client: lost " << context.operands.front()
                         << "; terminated the program and rejoined the election\n"

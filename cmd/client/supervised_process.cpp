@@ -1,151 +1,128 @@
 #include "cmd/client/supervised_process.hpp"
 
+#include "cmd/client/descendants.hpp"
+
 #include <algorithm>
-#include <atomic>
+#include <array>
 #include <cerrno>
 #include <csignal>
-#include <ctime>
-#include <new>
+#include <iostream>
+#include <limits>
 #include <poll.h>
-#include <stdexcept>
-#include <sys/mman.h>
-#include <sys/syscall.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <system_error>
+#include <thread>
 #include <unistd.h>
+#include <utility>
 
 namespace graftd::client {
-
-// Times in microseconds of CLOCK_BOOTTIME. The watchdog rereads them each time it wakes up.
-struct SupervisedProcess::Deadlines {
-  std::atomic<std::int64_t> sigterm_at_us = 0;
-  std::atomic<std::int64_t> sigkill_at_us = 0;
-};
-
 namespace {
 
-std::int64_t boottime_us() { return boottime_now().time_since_epoch().count(); }
-
-bool wait_for_exit(int pidfd, std::int64_t timeout_ms) {
-  pollfd entry{.fd = pidfd, .events = POLLIN, .revents = 0};
-  return ::poll(&entry, 1, static_cast<int>(timeout_ms)) > 0;
-}
-
-// The main loop of the watchdog. It runs after fork() in a process that may have had threads, so it
-// calls only async-signal-safe functions. `target` is a PID, or a negated process group ID.
-template <class Deadlines>
-[[noreturn]] void run_watchdog(int pidfd, pid_t target, const Deadlines& deadlines) {
-  // Polling is enough, because deadlines are usually postponed and only rarely brought forward.
-  constexpr std::int64_t poll_interval_ms = 500;
-  ::setsid();
-  bool sent_sigterm = false;
-  while (!wait_for_exit(pidfd, 0)) {
-    const std::int64_t now = boottime_us();
-    const std::int64_t sigkill_at_us = deadlines.sigkill_at_us;
-    const std::int64_t sigterm_at_us = deadlines.sigterm_at_us;
-    const std::int64_t next_deadline_us =
-        sent_sigterm ? sigkill_at_us : std::min(sigterm_at_us, sigkill_at_us);
-    if (now >= sigkill_at_us) {
-      ::kill(target, SIGKILL);
-    } else if (now >= sigterm_at_us && !sent_sigterm) {
-      sent_sigterm = true;
-      ::kill(target, SIGTERM);
-    }
-    if (wait_for_exit(
-            pidfd,
-            std::clamp<std::int64_t>((next_deadline_us - now) / 1000 + 1, 1, poll_interval_ms))) {
-      break;
-    }
-  }
-  ::_exit(0);
+[[noreturn]] void throw_watchdog_error(int error, const std::string& step) {
+  throw std::system_error(
+      error, std::generic_category(), "the program did not run, because " + step + " failed");
 }
 
 }  // namespace
 
-Instant boottime_now() {
-  timespec time{};
-  ::clock_gettime(CLOCK_BOOTTIME, &time);
-  return Instant(std::chrono::seconds(time.tv_sec) + Duration(time.tv_nsec / 1000));
-}
-
-// On a terminal the program stays in our process group, so that it receives Ctrl-C and Ctrl-Z.
-SupervisedProcess::SupervisedProcess(cli::SpawnOptions program, Duration ttl, Instant lease_expiry)
-    : ttl_(ttl), new_process_group_(::isatty(STDIN_FILENO) == 0) {
-  static_assert(std::atomic<std::int64_t>::is_always_lock_free);
-  void* page =
-      ::mmap(nullptr, sizeof(Deadlines), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-  if (page == MAP_FAILED) {
-    throw std::runtime_error("cannot allocate memory for the watchdog process: " +
-                             std::generic_category().message(errno));
+SupervisedProcess::SupervisedProcess(const cli::SpawnOptions& program, SignalDeadlines deadlines)
+    : bystanders_(find_descendants()) {
+  if (::access("/proc/self/stat", R_OK) != 0) {
+    throw_watchdog_error(errno, "reading /proc, where its descendants are found,");
   }
-  deadlines_ = new (page) Deadlines;
-  extend_deadlines(lease_expiry);
-  // The watchdog starts first, because this process may be stopped at any moment.
-  int error = 0;
-  const auto start_watchdog = [&](pid_t child) {
-    // The glibc 2.36 header that declares pidfd_open() cannot be used from C++.
-    pidfd_ = static_cast<int>(::syscall(SYS_pidfd_open, child, 0));
-    watchdog_pid_ = pidfd_ < 0 ? -1 : ::fork();
-    if (watchdog_pid_ == 0) {
-      run_watchdog(pidfd_, new_process_group_ ? -child : child, *deadlines_);
-    }
-    if (watchdog_pid_ < 0) {
-      error = errno;
-      ::kill(child, SIGKILL);
-    }
-  };
-  program.new_process_group = new_process_group_;
-  program.before_exec = start_watchdog;
-  child_pid_ = cli::spawn_program(program);
-  if (child_pid_ < 0) {
-    exit_code_ = cli::exit_not_found;
-  } else if (error != 0) {
-    throw std::runtime_error("cannot start the watchdog process, so the program did not run: " +
-                             std::generic_category().message(error));
+  std::array<int, 2> sockets{};
+  if (::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, sockets.data()) != 0) {
+    throw_watchdog_error(errno, "creating a socket for its watchdog");
+  }
+  socket_ = store::FileDescriptor(sockets[0]);
+  const store::FileDescriptor watchdog_end(sockets[1]);
+  ::prctl(PR_SET_CHILD_SUBREAPER, 1);  // In case the watchdog is killed.
+  sigset_t all_signals;
+  sigset_t previous_mask;
+  sigfillset(&all_signals);
+  ::pthread_sigmask(SIG_SETMASK, &all_signals, &previous_mask);
+  watchdog_ = ::fork();
+  if (watchdog_ == 0) {
+    ::close(socket_.get());
+    run_watchdog(watchdog_end.get(), program, deadlines);
+  }
+  const int fork_error = errno;
+  ::pthread_sigmask(SIG_SETMASK, &previous_mask, nullptr);
+  if (watchdog_ < 0) {
+    throw_watchdog_error(fork_error, "starting its watchdog process");
   }
 }
 
 SupervisedProcess::~SupervisedProcess() {
-  while (child_pid_ >= 0 && !wait(std::chrono::seconds(1))) {
+  while (!wait(std::chrono::seconds(1))) {
   }
-  if (watchdog_pid_ > 0) {
-    while (::waitpid(watchdog_pid_, nullptr, 0) < 0 && errno == EINTR) {
-    }
+  ::prctl(PR_SET_CHILD_SUBREAPER, 0);  // Nothing here would reap the processes that keep running.
+  if (watchdog_ >= 0) {
+    send({.kind = WatchdogOrder::Kind::dismiss});
+    socket_ = store::FileDescriptor();
+    cli::wait_for_program(watchdog_);
   }
-  if (pidfd_ >= 0) {
-    ::close(pidfd_);
-  }
-  ::munmap(deadlines_, sizeof(Deadlines));
 }
 
-void SupervisedProcess::extend_deadlines(Instant lease_expiry) {
-  const std::int64_t expiry_us = lease_expiry.time_since_epoch().count();
-  deadlines_->sigkill_at_us = expiry_us - ttl_.count() / 10;
-  deadlines_->sigterm_at_us = expiry_us - ttl_.count() / 3;
+void SupervisedProcess::postpone(SignalDeadlines deadlines) {
+  send({.kind = WatchdogOrder::Kind::postpone, .deadlines = deadlines});
+}
+
+void SupervisedProcess::forward_signal(int signal) {
+  send({.kind = WatchdogOrder::Kind::forward_signal, .signal = signal});
+}
+
+void SupervisedProcess::shut_down() {
+  is_ending_ = true;
+  send({.kind = WatchdogOrder::Kind::shut_down});
 }
 
 void SupervisedProcess::terminate() {
-  constexpr std::int64_t grace_period_us = 1'000'000;
-  send_signal(SIGTERM);
-  deadlines_->sigkill_at_us =
-      std::min(deadlines_->sigkill_at_us.load(), boottime_us() + grace_period_us);
+  is_ending_ = true;
+  send({.kind = WatchdogOrder::Kind::terminate});
 }
 
-void SupervisedProcess::send_signal(int signal) {
-  if (!exit_code_) {
-    ::kill(new_process_group_ ? -child_pid_ : child_pid_, signal);
+std::optional<ProgramExit> SupervisedProcess::wait(Duration timeout) {
+  const auto timeout_ms = static_cast<int>(
+      std::min<std::int64_t>(timeout.count() / 1000, std::numeric_limits<int>::max()));
+  pollfd entry{.fd = socket_.get(), .events = POLLIN, .revents = 0};
+  if (!has_result() && ::poll(&entry, 1, timeout_ms) > 0) {
+    ProgramExit message;
+    const ssize_t size = ::recv(socket_.get(), &message, sizeof message, 0);
+    // A watchdog that exits with unread orders causes one ECONNRESET, ahead of its last message.
+    if (size > 0) {
+      exit_ = message;
+    } else if (size == 0) {
+      reap_watchdog();
+    }
   }
+  return has_result() ? exit_ : std::nullopt;
 }
 
-std::optional<int> SupervisedProcess::wait(Duration timeout) {
-  if (exit_code_ || (pidfd_ >= 0 && !wait_for_exit(pidfd_, timeout.count() / 1000))) {
-    return exit_code_;
+// A watchdog that was stopped must not keep this process from renewing its lease.
+void SupervisedProcess::send(const WatchdogOrder& order) {
+  ::send(socket_.get(), &order, sizeof order, MSG_NOSIGNAL | MSG_DONTWAIT);
+}
+
+bool SupervisedProcess::has_result() const {
+  return watchdog_ < 0 || (exit_ && !exit_->was_terminated && !is_ending_);
+}
+
+void SupervisedProcess::reap_watchdog() {
+  const int watchdog_exit_code = cli::wait_for_program(std::exchange(watchdog_, -1));
+  if (watchdog_exit_code == 0 && exit_) {
+    return;
   }
-  int status = 0;
-  if (::waitpid(child_pid_, &status, 0) == child_pid_) {
-    exit_code_ = cli::to_exit_code(status);
+  while (signal_descendants(SIGKILL, bystanders_) > 0) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(10));
+    while (::waitpid(-1, nullptr, WNOHANG) > 0) {
+    }
   }
-  return exit_code_;
+  std::cerr << "graftd client: killed the program and its descendants, because their watchdog "
+               "process had died\n";
+  exit_ = exit_.value_or(ProgramExit{.code = cli::signal_exit_base + SIGKILL});
 }
 
 }  // namespace graftd::client

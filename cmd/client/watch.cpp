@@ -5,18 +5,26 @@
 #include "cmd/cli/cluster/credentials.hpp"
 #include "cmd/cli/parsing/usage_error.hpp"
 #include "cmd/cli/system/subprocess.hpp"
+#include "cmd/cli/system/system_info.hpp"
 #include "cmd/client/subcommands.hpp"
+#include "cmd/client/supervised_process.hpp"
 #include "core/text/json_writer.hpp"
 #include "net/http/client.hpp"
 #include "net/http/message.hpp"
 #include "net/http/served_by_header.hpp"
+#include "store/file_descriptor.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/format.h>
 
+#include <atomic>
+#include <cerrno>
 #include <chrono>
+#include <csignal>
+#include <cstdlib>
 #include <iostream>
 #include <optional>
+#include <system_error>
 #include <thread>
 
 namespace graftd::client {
@@ -31,6 +39,36 @@ constexpr Duration connect_timeout = std::chrono::seconds(1);
 constexpr std::string_view progress_interval = "5s";
 constexpr Duration watch_idle_timeout = std::chrono::seconds(11);
 constexpr Duration watch_retry_delay = std::chrono::milliseconds(100);
+
+std::atomic<bool> is_watch_terminated = false;
+
+// Runs `options` with `input` as its standard input, and returns its exit code. If SIGTERM arrives
+// meanwhile, ends the program and its descendants, and then this process.
+int run_until_sigterm(cli::SpawnOptions options, const std::string& input) {
+  const store::FileDescriptor input_file(cli::make_memfd(input));
+  if (!input_file) {
+    throw std::system_error(
+        errno, std::generic_category(), "cannot buffer the value for the program");
+  }
+  options.stdin_fd = input_file.get();
+  const auto previous_handler = std::signal(SIGTERM, [](int) { is_watch_terminated = true; });
+  std::optional<ProgramExit> exit;
+  {
+    SupervisedProcess program(options);
+    while (!exit && !is_watch_terminated) {
+      exit = program.wait(watch_retry_delay);
+    }
+    if (is_watch_terminated) {
+      program.terminate();
+    }
+  }
+  std::signal(SIGTERM, previous_handler);
+  if (is_watch_terminated) {
+    std::raise(SIGTERM);  // The caller sees the same status as when no program is running.
+    std::_Exit(cli::signal_exit_base + SIGTERM);  // The first process of a container survives that.
+  }
+  return exit->code;
+}
 
 class Watcher {
  public:
@@ -166,17 +204,35 @@ class Watcher {
       }
       return;
     }
-    const int exit_code =
-        cli::run_program({.argv = command_,
-                          .env_vars = {{cli::program_variable::event, is_deleted ? "del" : "put"},
-                                       {cli::program_variable::key, key},
-                                       {cli::program_variable::value, value},
-                                       {cli::program_variable::revision, std::to_string(revision)}},
-                          .passed_fds = passed_fds_},
-                         value);
+    const cli::EnvVars variables = {{cli::program_variable::event, is_deleted ? "del" : "put"},
+                                    {cli::program_variable::key, key},
+                                    {cli::program_variable::value, value},
+                                    {cli::program_variable::revision, std::to_string(revision)}};
+    report_omitted(variables, key);
+    const int exit_code = run_until_sigterm(
+        {.argv = command_, .env_vars = variables, .passed_fds = passed_fds_}, value);
     if (exit_code != 0) {
       context_.streams.err << "graftd client: " << command_.front() << " exited with code "
                            << exit_code << " after a change to " << key << "; continuing\n";
+    }
+  }
+
+  // Names each of `variables` that cli::spawn_program() cannot pass to the program.
+  void report_omitted(const cli::EnvVars& variables, const std::string& key) {
+    for (const auto& [name, text] : variables) {
+      const bool is_too_large = name.size() + text.size() + 2 >= cli::env_var_bytes_max;
+      if (is_too_large || text.contains('\0')) {
+        context_.streams.err
+            << fmt::format(
+                   "graftd client: {} is not set for the change to {}, because a variable cannot "
+                   "hold {}{}\n",
+                   name,
+                   escape_controls(key),
+                   is_too_large ? fmt::format("{} bytes", text.size()) : "a NUL byte",
+                   name == cli::program_variable::value ? "; read the value from standard input"
+                                                        : "")
+            << std::flush;
+      }
     }
   }
 

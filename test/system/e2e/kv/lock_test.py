@@ -2,7 +2,6 @@
 
 import json
 import os
-import shutil
 import signal
 import subprocess
 import tempfile
@@ -11,7 +10,7 @@ import unittest
 
 import pytest
 
-from harness import Cluster, chaos, clean_environment, graftd, wait_until
+from harness import Cluster, chaos, clean_environment, graftd, require_program, wait_until
 
 TTL_S = 4
 FENCE_WRITER_SCRIPT = 'while :; do echo "$GRAFTD_FENCE" >> "$0"; sleep 0.02; done'
@@ -37,6 +36,11 @@ def read_fences(path):
         return [int(line) for line in file.read().split()]
 
 
+def children(pid):
+    with open(f"/proc/{pid}/task/{pid}/children", encoding="ascii") as file:
+        return file.read().split()
+
+
 class FenceFile:
     """The temporary file to which the candidates append their fencing tokens."""
 
@@ -52,16 +56,16 @@ class FenceFile:
 
 
 class Watchdog(unittest.TestCase):
-    @unittest.skipUnless(shutil.which("strace"), "strace is not installed")
-    def test_the_watchdog_exists_before_the_program_runs(self):
-        """Otherwise a client that is paused in between leaves its program running without the lock."""
-        delay = ["strace", "-o", os.devnull, "-e", "inject=pidfd_open:delay_enter=300000"]
+    def test_the_watchdog_is_in_its_own_session_before_the_program_runs(self):
+        """Otherwise a Ctrl-Z in between would stop it together with the client."""
+        delay = [require_program("strace"), "-f", "-o", os.devnull, "-e", "inject=setsid:delay_enter=300000"]
         with Cluster(1) as cluster:
             result = subprocess.run(
                 [*delay, graftd(), "client", "-endpoints", cluster.start().endpoints(), "lock", "job", "--",
-                 "sh", "-c", "cat /proc/$PPID/task/$PPID/children"],
+                 "sh", "-c", "cat /proc/$PPID/stat"],
                 stdin=subprocess.DEVNULL, capture_output=True, env=clean_environment(), timeout=20, check=True)
-        self.assertEqual(len(result.stdout.split()), 2)
+        pid, _, _, _, _, session = result.stdout.split()[:6]
+        self.assertEqual(session, pid)
 
 
 class Elections(unittest.TestCase):
@@ -88,16 +92,14 @@ class Elections(unittest.TestCase):
         """Returns the candidate whose program has the newest fencing token, or None."""
         newest = f"GRAFTD_FENCE={read_fences(self.file.path)[-1]}\0".encode()
         for candidate in self.candidates:
-            pid = candidate.process.pid
-            with open(f"/proc/{pid}/task/{pid}/children", encoding="ascii") as file:
-                children = file.read().split()
-            for child in children:
+            for watchdog in children(candidate.process.pid):
                 try:
-                    with open(f"/proc/{child}/environ", "rb") as file:
-                        if newest in file.read():
-                            return candidate
+                    for program in children(watchdog):
+                        with open(f"/proc/{program}/environ", "rb") as file:
+                            if newest in file.read():
+                                return candidate
                 except OSError:
-                    continue  # The child has just exited.
+                    continue  # The process has just exited.
         return None
 
     def test_L1_there_is_one_winner_while_the_leader_is_killed_paused_or_partitioned(self):
