@@ -3,11 +3,13 @@
 #include "core/base/overloaded.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <arpa/inet.h>
 #include <array>
 #include <charconv>
+#include <set>
 
 namespace graftd::chaos {
 namespace {
@@ -20,6 +22,25 @@ std::optional<AddressBytes> to_address_bytes(bool is_ipv6, const std::string& ho
     return std::nullopt;
   }
   return bytes;
+}
+
+// Returns the bits of the network's prefix as text: "00001010" for 10.0.0.0/8.
+std::string prefix_bits(const Address& network) {
+  const AddressBytes bytes =
+      to_address_bytes(network.is_ipv6, network.host).value_or(AddressBytes{});
+  return fmt::format("{:08b}", fmt::join(bytes, ""))
+      .substr(0, static_cast<std::size_t>(network.prefix_length));
+}
+
+// Returns true if the `networks` within `prefix` together contain all its addresses. Both are
+// results of prefix_bits().
+bool fills_prefix(const std::set<std::string>& networks, const std::string& prefix) {
+  const auto first = networks.lower_bound(prefix);
+  if (first == networks.end() || !first->starts_with(prefix)) {
+    return false;
+  }
+  return *first == prefix ||
+         (fills_prefix(networks, prefix + '0') && fills_prefix(networks, prefix + '1'));
 }
 
 std::string format_peers(const std::vector<Address>& peers) {
@@ -93,6 +114,16 @@ bool overlaps(const Address& a, const Address& b) {
     }
   }
   return true;
+}
+
+bool selects_all_hosts(const PacketSelector& selector) {
+  std::set<std::string> ipv4;
+  std::set<std::string> ipv6;
+  for (const Address& peer : selector.peers) {
+    (peer.is_ipv6 ? ipv6 : ipv4).insert(prefix_bits(peer));
+  }
+  return selector.enabled &&
+         (selector.peers.empty() || fills_prefix(ipv4, "") || fills_prefix(ipv6, ""));
 }
 
 std::string describe(const Fault& fault) {

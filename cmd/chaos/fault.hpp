@@ -35,6 +35,10 @@ struct PacketSelector {
   bool operator==(const PacketSelector&) const = default;
 };
 
+// Returns true if `selector` matches every IPv4 host or every IPv6 host, also by networks such as
+// 0.0.0.0/0, or 0.0.0.0/1 together with 128.0.0.0/1.
+bool selects_all_hosts(const PacketSelector& selector);
+
 // The settings of a fault that is implemented with tc: a netem qdisc that delays, drops or
 // otherwise alters the packets of one network device.
 struct Shaping {

@@ -24,6 +24,13 @@ std::optional<Classifier> find_classifier(const Command& command) {
   return has_arg("u32") ? std::optional(Classifier::u32) : std::nullopt;
 }
 
+bool is_total_partition(const Fault& fault) {
+  const auto* shaping = std::get_if<Shaping>(&fault.mechanism);
+  const bool blocks_packets = shaping == nullptr || shaping->drop_ingress;
+  return blocks_packets && !fault.port &&
+         (selects_all_hosts(fault.egress) || selects_all_hosts(fault.ingress));
+}
+
 }  // namespace
 
 void Injector::print_line(const std::string& line) {
@@ -85,6 +92,12 @@ void Injector::check_preconditions(const Fault& fault, bool force) const {
   }
   if (!host_.has_net_admin()) {
     throw Error(ExitCode::no_privilege, missing_privilege_message());
+  }
+  if (!force && is_total_partition(fault)) {
+    throw Error(ExitCode::conflict,
+                "a partition from all hosts on all ports affects every program on this machine and "
+                "possibly your own session; name the peers, add -port PORT or -raft, or pass "
+                "-force to inject it anyway");
   }
   if (shaping == nullptr || force) {
     return;

@@ -169,6 +169,7 @@ Fault make_shaping_fault(const Options& options, Host& host) {
               .port = port_from_flags(options),
               .mechanism = {}};
   std::vector<std::string> args = build_netem_args(options);
+  check_netem_limits(options);
   if (!options.from.empty()) {
     fault.ingress = resolve_selector(host, options.from);
   }

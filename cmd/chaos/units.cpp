@@ -11,6 +11,7 @@
 #include <cctype>
 #include <charconv>
 #include <cmath>
+#include <limits>
 #include <optional>
 
 namespace graftd::chaos {
@@ -199,6 +200,38 @@ Args subcommand_netem_args(const Options& options) {
   return {options.subcommand, percent_arg("the percentage", options.operands[0])};
 }
 
+// The tc of iproute2 6.1 reads a time into 32 bits of microseconds, which wrap after 71 minutes
+// (get_time() in lib/utils.c).
+void check_netem_delay(std::string_view label, const std::string& text) {
+  if (parse_time(label, text) > std::chrono::hours(1)) {
+    throw cli::UsageError(invalid_value_message(
+        label, text, "is above 1h, which some versions of tc silently shorten; use a shorter one"));
+  }
+}
+
+// The kernel caps the jitter at INT_MAX nanoseconds (netem_change() in net/sched/sch_netem.c).
+void check_netem_jitter(const std::string& text) {
+  if (parse_time("the jitter", text).count() > std::numeric_limits<std::int32_t>::max()) {
+    throw cli::UsageError(invalid_value_message(
+        "the jitter",
+        text,
+        "is more than netem can apply; use at most 2.147s, or an in-process fault with -on NODE"));
+  }
+}
+
+// tc rounds a rate down to bytes per second (get_rate64() in lib/utils_math.c), and netem takes
+// zero for no limit.
+void check_netem_rate(const std::string& text) {
+  const std::uint64_t bits = parse_rate("the rate", text);
+  if (bits % 8 != 0) {
+    throw cli::UsageError(invalid_value_message(
+        "the rate",
+        text,
+        "is not a whole number of bytes per second, which netem requires; use " +
+            format_tc_rate(bits - bits % 8 + 8)));
+  }
+}
+
 }  // namespace
 
 Nanoseconds parse_time(std::string_view label,
@@ -283,6 +316,22 @@ std::vector<std::string> build_netem_args(const Options& options) {
     args.insert(args.end(), {"seed", std::to_string(*options.seed)});
   }
   return args;
+}
+
+void check_netem_limits(const Options& options) {
+  if (options.subcommand == "delay") {
+    check_netem_delay("the delay", options.operands[0]);
+    if (options.operands.size() > 1) {
+      check_netem_jitter(options.operands[1]);
+    }
+  } else if (options.subcommand == "reorder") {
+    check_netem_delay("-delay", options.delay);
+    if (options.gap == 0U) {
+      throw cli::UsageError("-gap 0 would become 1 in tc; use a gap of at least 1");
+    }
+  } else if (options.subcommand == "rate") {
+    check_netem_rate(options.operands[0]);
+  }
 }
 
 }  // namespace graftd::chaos

@@ -44,4 +44,8 @@ std::string format_tc_rate(std::uint64_t bits_per_second);
 // subcommand is delay, loss, duplicate, corrupt, reorder or rate.
 std::vector<std::string> build_netem_args(const Options& options);
 
+// Throws cli::UsageError for a value that tc or netem would silently replace with another. These
+// limits do not apply to in-process faults. Requires: build_netem_args() accepts `options`.
+void check_netem_limits(const Options& options);
+
 }  // namespace graftd::chaos

@@ -6,6 +6,8 @@
 
 #include <boost/json.hpp>
 #include <doctest/doctest.h>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <sstream>
 #include <string>
@@ -206,6 +208,86 @@ TEST_CASE("an invalid command line is rejected before anything is changed") {
     const std::string message = shell.usage_error(row.arguments);
     CHECK_MESSAGE(testing::contains(message, row.expected), message);
     CHECK(shell.host.command_log.empty());
+  }
+}
+
+TEST_CASE("a value that tc or netem would change is refused, and the advised one is accepted") {
+  struct Row {
+    std::vector<std::string> refused;
+    std::string advice;
+    std::vector<std::string> accepted;
+  };
+
+  const std::vector<Row> table = {
+      {{"delay", "10s", "5s"}, "at most 2.147s", {"delay", "10s", "2.147s"}},
+      {{"delay", "10s", "2147483648ns"}, "at most 2.147s", {"delay", "10s", "2147483647ns"}},
+      {{"delay", "9s", "3s", "-distribution", "normal"},
+       "at most 2.147s",
+       {"delay", "9s", "2s", "-distribution", "normal"}},
+      {{"delay", "9s", "3000ms", "-seed-compatible"},
+       "at most 2.147s",
+       {"delay", "9s", "2000ms", "-seed-compatible"}},
+      {{"delay", "72m"}, "above 1h", {"delay", "1h"}},
+      {{"delay", "1d", "-from", "any"}, "above 1h", {"delay", "1m", "-from", "any"}},
+      {{"reorder", "5%", "-delay", "72m"}, "above 1h", {"reorder", "5%", "-delay", "1h"}},
+      {{"reorder", "5%", "-delay", "1s", "-gap", "0"},
+       "at least 1",
+       {"reorder", "5%", "-delay", "1s", "-gap", "1"}},
+      {{"rate", "7bit"}, "use 8bit", {"rate", "8bit"}},
+      {{"rate", "15bit"}, "use 16bit", {"rate", "16bit"}},
+      {{"rate", "0.1kbit"}, "use 104bit", {"rate", "104bit"}},
+  };
+  for (const Row& row : table) {
+    CAPTURE(fmt::format("{}", fmt::join(row.refused, " ")));
+    Shell shell;
+    std::vector<std::string> forced = row.refused;
+    forced.emplace_back("-force");
+    const std::string message = shell.usage_error(forced);
+    CHECK_MESSAGE(testing::contains(message, row.advice), message);
+    CHECK(shell.host.command_log.empty());
+    CHECK(shell(row.accepted) == 0);
+  }
+}
+
+TEST_CASE("a partition from all hosts on all ports needs -force, however it is spelled") {
+  const std::vector<std::vector<std::string>> table = {
+      {"partition", "any"},
+      {"partition", "10.0.0.1,any"},
+      {"partition", "10.0.0.1", "any"},
+      {"partition", "any", "-direction", "in"},
+      {"partition", "any", "-mode", "reject"},
+      {"partition", "any", "-backend", "tc"},
+      {"partition", "any", "-for", "1s"},
+      {"partition", "-to", "any"},
+      {"partition", "-from", "any", "-to", "10.0.0.1"},
+      {"partition", "0.0.0.0/0"},
+      {"partition", "10.1.2.3/0"},
+      {"partition", "::/0"},
+      {"partition", "0.0.0.0/1,128.0.0.0/1"},
+      {"partition", "192.0.0.0/2", "0.0.0.0/1", "10.0.0.0/8", "128.0.0.0/2"},
+      {"partition", "-to", "::/1", "-to", "8000::/1"},
+      {"isolate", "-to", "any"},
+      {"isolate", "-from", "0.0.0.0/0"},
+  };
+  for (const std::vector<std::string>& arguments : table) {
+    CAPTURE(fmt::format("{}", fmt::join(arguments, " ")));
+    Shell refused;
+    CHECK(refused(arguments) == 6);
+    CHECK(testing::contains(refused.err, "add -port PORT or -raft, or pass -force"));
+    CHECK(refused.host.command_log.empty());
+    for (const char* advice : {"-port=2380", "-raft", "-force"}) {
+      std::vector<std::string> advised = arguments;
+      advised.emplace_back(advice);
+      CHECK(Shell()(advised) == 0);
+    }
+  }
+}
+
+TEST_CASE("a partition that spares some hosts needs no -force") {
+  for (const char* peers :
+       {"10.0.0.0/8", "0.0.0.0/1,128.0.0.0/2", "0.0.0.0/1,1.0.0.0/1", "0.0.0.0/1,8000::/1"}) {
+    CAPTURE(std::string(peers));
+    CHECK(Shell()({"partition", peers}) == 0);
   }
 }
 

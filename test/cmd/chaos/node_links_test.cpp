@@ -189,6 +189,12 @@ TEST_CASE("a delay to a peer is sent to the node as a PUT request") {
   CHECK(shell.host.command_log.empty());
 }
 
+TEST_CASE("the jitter of an in-process fault may exceed netem's limit") {
+  NodeShell shell;
+  CHECK(shell({"delay", "10s", "5s"}) == 0);
+  CHECK(shell.last_body().at("jitter_ns") == 5'000'000'000);
+}
+
 TEST_CASE("a 200 response from a server that is not a graftd node is an error") {
   NodeShell shell;
   shell.node.drop_node_header();
