@@ -241,10 +241,10 @@ void declare_control_flags(FlagDeclarer& declarer, Options& options) {
   declarer.flag("detach", options.detach, "with -for: return now, undo in the background");
   declarer.option("id", "ID", options.id, "fault ID; reuse an ID to change that fault in place");
   declarer.flag("dry-run", options.dry_run, "print the commands and undo commands; run nothing");
-  declarer.flag(
-      "force",
-      options.force,
-      "replace an existing qdisc, and allow faults on the loopback or default-route device");
+  declarer.flag("force",
+                options.force,
+                "replace an existing qdisc, and allow faults on the loopback or default-route "
+                "device and a partition from all hosts on all ports");
   declarer.flag("json", options.json, "print one JSON object per line (same as -o json)");
   declarer.flag("all", options.all, "remove all graftd faults (the default without an ID)");
   declarer.flag("stale", options.stale, "remove only expired and orphaned faults");

@@ -94,7 +94,9 @@ cli::CommandSpec watch_spec() {
       .description =
           "Runs until interrupted and resumes on another endpoint if a node fails; every change is "
           "delivered exactly once. The program receives the change in GRAFTD_EVENT (put or del), "
-          "GRAFTD_KEY, GRAFTD_VALUE and GRAFTD_REVISION, and the value on standard input.",
+          "GRAFTD_KEY, GRAFTD_VALUE and GRAFTD_REVISION, and the value on standard input. "
+          "GRAFTD_VALUE is not set if the value is too large for a variable or contains a NUL "
+          "byte. SIGTERM also ends the program and its descendants.",
       .examples =
           "graftd client watch app/config\n"
           "graftd client watch -prefix app/\n"
@@ -108,8 +110,9 @@ cli::CommandSpec lock_spec() {
           .summary = "run a program while holding a distributed lock",
           .description =
               "Waits until the lock is free, without limit unless -timeout is given. If the "
-              "cluster becomes unreachable, the program receives SIGTERM and then SIGKILL before "
-              "another client can acquire the lock, even if this command is paused or killed. "
+              "cluster becomes unreachable, the program and its descendants receive SIGTERM and "
+              "then SIGKILL before another client can acquire the lock, even if this command is "
+              "paused or killed. After SIGTERM, the command holds the lock until they are gone. "
               "GRAFTD_FENCE is a fencing token that increases with each holder, so other systems "
               "can reject requests from a previous holder. The exit code is the program's, or 1 if "
               "the wait timed out or the lock was lost.",
@@ -124,7 +127,7 @@ cli::CommandSpec elect_spec() {
           .description =
               "Run this command on each machine: one runs the program, and another takes over if "
               "it fails. If the cluster becomes unreachable, the program is terminated as with "
-              "lock, and the command rejoins the election.",
+              "lock, and the command rejoins the election unless it has received SIGTERM.",
           .examples = "graftd client elect -ttl 5s scheduler -- ./scheduler",
           .operand_kind = cli::OperandKind::name_and_program};
 }
