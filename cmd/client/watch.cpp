@@ -220,15 +220,14 @@ class Watcher {
   // Names each of `variables` that cli::spawn_program() cannot pass to the program.
   void report_omitted(const cli::EnvVars& variables, const std::string& key) {
     for (const auto& [name, text] : variables) {
-      const bool is_too_large = name.size() + text.size() + 2 >= cli::env_var_bytes_max;
-      if (is_too_large || text.contains('\0')) {
+      if (!cli::fits_in_environment(name, text)) {
         context_.streams.err
             << fmt::format(
                    "graftd client: {} is not set for the change to {}, because a variable cannot "
                    "hold {}{}\n",
                    name,
                    escape_controls(key),
-                   is_too_large ? fmt::format("{} bytes", text.size()) : "a NUL byte",
+                   text.contains('\0') ? "a NUL byte" : fmt::format("{} bytes", text.size()),
                    name == cli::program_variable::value ? "; read the value from standard input"
                                                         : "")
             << std::flush;

@@ -36,7 +36,7 @@ std::vector<std::string> child_environment(const SpawnOptions& options) {
   for (const auto& [name, value] : options.env_vars) {
     const std::string prefix = name + "=";
     std::erase_if(entries, [&](const std::string& old) { return old.starts_with(prefix); });
-    if (value.size() + name.size() + 2 < env_var_bytes_max && !value.contains('\0')) {
+    if (fits_in_environment(name, value)) {
       entries.push_back(fmt::format("{}={}", name, value));
     }
   }
@@ -103,6 +103,11 @@ bool redirect(int from, int to) { return from < 0 || ::dup2(from, to) >= 0; }
 }
 
 }  // namespace
+
+bool fits_in_environment(std::string_view name, std::string_view value) {
+  constexpr std::size_t entry_bytes_max = 128 << 10;  // Linux's MAX_ARG_STRLEN, for "NAME=value".
+  return name.size() + value.size() + 2 < entry_bytes_max && !value.contains('\0');
+}
 
 std::vector<int> inheritable_fds() {
   std::vector<int> fds;

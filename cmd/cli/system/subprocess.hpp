@@ -20,9 +20,9 @@ namespace graftd::cli {
 // inherited environment and override variables of the same name.
 using EnvVars = std::vector<std::pair<std::string, std::string>>;
 
-// The size limit of one "NAME=value" environment entry (Linux's MAX_ARG_STRLEN). spawn_program()
-// omits a variable that reaches the limit or contains a NUL byte.
-constexpr std::size_t env_var_bytes_max = 128 << 10;
+// Returns false if a variable cannot have `value`, because it is too large or contains a NUL byte.
+// spawn_program() omits such a variable.
+bool fits_in_environment(std::string_view name, std::string_view value);
 
 // The exit code for a program that could not be started, as in a POSIX shell.
 constexpr int exit_not_found = 127;
