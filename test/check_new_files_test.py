@@ -84,7 +84,7 @@ def tree(tmp_path):
 
 
 def test_each_tool_gets_the_new_files_of_its_language_and_the_type_checkers_get_no_tests(tree):
-    exempt = ["build/made.cpp", "viz/ui/vendor/library.js", "test/node_modules/tool/index.js", "docs/page.md"]
+    exempt = ["build/made.cpp", "viz/ui/vendor/library.js", "test/node_modules/tool/index.js", "notes.txt"]
     write(tree, {**GOOD, **dict.fromkeys([*exempt, "scripts/new_test.py", "core/build/new.hpp"], "")})
     assert check(tree, "--list") == (0, "ESLint: scripts/new.mjs test/new.mjs viz/ui/new.js\n"
                                         "tsc: scripts/new.mjs viz/ui/new.js\n"
