@@ -62,7 +62,8 @@ class HeaderParser final : public beast::http::basic_parser<true> {
     host_count += name == field::host ? 1 : 0;
     expect_count += name == field::expect ? 1 : 0;
     if (name == field::transfer_encoding) {
-      transfer_encoding = lower_case(value);
+      // Repeated fields form one list (RFC 9110 §5.3).
+      transfer_encoding = (transfer_encoding ? *transfer_encoding + ", " : "") + lower_case(value);
     }
     if (name == field::content_length && header.request.header("content-length") != nullptr) {
       return;  // Beast has verified that the duplicate has the same value.
@@ -182,7 +183,7 @@ Rejection parse_transfer_encoding(HeaderParser& parser) {
     return bad_request("Transfer-Encoding and Content-Length are mutually exclusive");
   }
   if (*parser.transfer_encoding != "chunked") {
-    return json_error(501, "not_implemented", "only Transfer-Encoding: chunked is supported");
+    return bad_request("only a single Transfer-Encoding: chunked is supported");
   }
   parser.header.chunked = true;
   return std::nullopt;

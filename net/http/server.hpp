@@ -206,8 +206,8 @@ using Authenticator = std::function<void(const Request& request, const Admission
 //
 // The server rejects invalid requests without calling the handler; the table in
 // test/net/http/header_parser_test.cpp lists the cases and their statuses. A body must have either
-// a Content-Length or chunked encoding. A request with both receives 400, and any other
-// Transfer-Encoding receives 501.
+// a Content-Length or chunked encoding. A request with both, or with any other Transfer-Encoding,
+// receives 400.
 class Server {
  public:
   // The implementation, shared with the connections. Defined in server_state.hpp.
