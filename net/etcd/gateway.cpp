@@ -5,6 +5,7 @@
 #include "net/etcd/methods.hpp"
 #include "net/etcd/start_gate.hpp"
 #include "net/grpc/call_stats.hpp"
+#include "net/http/conditions.hpp"
 #include "net/service/credentials.hpp"
 
 #include <array>
@@ -268,6 +269,9 @@ void handle_gateway_request(const std::shared_ptr<ServiceContext>& context,
   }
   if (request.method != "POST") {
     return respond(json_error_response({grpc::StatusCode::unimplemented, "Method Not Allowed"}));
+  }
+  if (const auto error = http::find_unsupported_condition(request, http::Conditions::none)) {
+    return respond(json_error_response({grpc::StatusCode::invalid_argument, "graftd: " + *error}));
   }
   call_method(*method, context, request, respond);
 }

@@ -133,6 +133,7 @@ std::string_view reason_phrase(unsigned status) {
       Phrase{403, "Forbidden"},
       Phrase{404, "Not Found"},
       Phrase{405, "Method Not Allowed"},
+      Phrase{406, "Not Acceptable"},
       Phrase{408, "Request Timeout"},
       Phrase{409, "Conflict"},
       Phrase{410, "Gone"},

@@ -274,8 +274,10 @@ std::variant<kv::JoinRequest, http::Response> parse_add_member_body(std::string_
 }
 
 std::optional<http::Response> check_content_encoding(const http::Request& request) {
-  const std::string* encoding = request.header("content-encoding");
-  return encoding == nullptr || *encoding == "identity"
+  const auto is_encoding = [](const auto& field) {
+    return field.first == "content-encoding" && field.second != "identity";
+  };
+  return std::ranges::none_of(request.headers, is_encoding)
              ? std::nullopt
              : std::optional(http::json_error(415,
                                               "unsupported_encoding",

@@ -32,7 +32,7 @@ bool has_precondition(const RouteRequest& input) {
 }
 
 // Converts the conditional header into a comparison, or returns nullopt if it is invalid.
-// Requires: has_precondition(input).
+// Requires: the request has exactly one such header.
 //   If-Match: "7"      the key's mod revision is 7
 //   If-Match: *        the key exists
 //   If-None-Match: *   the key does not exist
@@ -44,9 +44,6 @@ std::optional<kv::Comparison> parse_precondition(const RouteRequest& input) {
                            .value = {}};
   if (match == nullptr) {
     return *none_match == "*" ? std::optional(condition) : std::nullopt;
-  }
-  if (none_match != nullptr) {
-    return std::nullopt;
   }
   if (*match == "*") {
     condition.relation = kv::Relation::greater;
@@ -119,6 +116,11 @@ ParseResult parse_put(const RouteRequest& input) {
 ParseResult parse_put_raw(const RouteRequest& input) {
   if (auto error = validate_key(input.path_param)) {
     return *std::move(error);
+  }
+  // The part would become the whole value (RFC 9110 §14.5).
+  if (input.http_request.header("content-range") != nullptr) {
+    return http::bad_request(
+        "Content-Range is not supported; send the whole value; nothing was written");
   }
   if (input.path_param.size() + input.http_request.body.size() > input.limits.request_bytes_max) {
     return pair_too_large_error(input.limits);

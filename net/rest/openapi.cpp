@@ -38,7 +38,7 @@ constexpr std::array route_docs = {
              "/key",
              "Write several keys atomically: {\"name\":\"value\"}",
              json_media_type},
-    RouteDoc{"GET", "/key/*", "/key/{key}", "Read a key as {\"name\":\"value\"}"},
+    RouteDoc{"GET", "/key/*", "/key/{key}", "Read a UTF-8 key and value as {\"name\":\"value\"}"},
     RouteDoc{"DELETE", "/key/*", "/key/{key}", "Delete a key; a missing key is not an error"},
     RouteDoc{
         "GET", "/v1/kv/*", "/v1/kv/{key}", "Read the raw value of a key", {}, binary_media_type},

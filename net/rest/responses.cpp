@@ -278,21 +278,36 @@ auto stream_key_object(std::string opening, const SharedBytes& value) {
   };
 }
 
+// `part` is "key" or "value".
+http::Response render_not_utf8(std::string_view part, const std::string& key) {
+  return http::json_error(
+      406,
+      "not_utf8",
+      fmt::format("the {} is not UTF-8, so JSON cannot hold it; read the value with GET /v1/kv/{}",
+                  part,
+                  http::percent_encode(key)));
+}
+
 // Renders {"KEY":"VALUE"} as the original Go demo does, without a trailing newline. This format has
-// no base64 form, so a value that expands too much is streamed.
+// no base64 form, so a value that expands too much is streamed, and one that is not UTF-8 is
+// refused.
 http::Response render_key_object(const std::string& key, const SharedBytes& value) {
   constexpr std::size_t unstreamed_bytes_min = 4 << 10;
   http::Response response = http::json_response(200, "");
   std::string body = "{";
   body.reserve(key.size() + value.size() + sizeof(R"({"":""})"));
-  bool lossless = append_json_string(body, key);
+  if (!append_json_string(body, key)) {
+    return render_not_utf8("key", key);
+  }
   body += ":\"";
   const std::size_t opening_size = body.size();
   const std::size_t size_max = opening_size + unstreamed_bytes_min + escaped_bytes_max(value);
   bool is_streamed = false;
-  // Even a streamed value is examined to its end, because a header reports whether it is UTF-8.
+  // Even a streamed value is examined to its end, because the status depends on it.
   for (std::string_view rest = value; !rest.empty();) {
-    lossless = append_escaped_slice(body, rest) && lossless;
+    if (!append_escaped_slice(body, rest)) {
+      return render_not_utf8("value", key);
+    }
     is_streamed = is_streamed || body.size() > size_max;
     if (is_streamed) {
       body.resize(opening_size);
@@ -303,9 +318,6 @@ http::Response render_key_object(const std::string& key, const SharedBytes& valu
     response.next_chunk = stream_key_object(body.substr(0, opening_size), value);
   } else {
     response.body = std::move(body) + "\"}";
-  }
-  if (!lossless) {
-    response.headers.emplace_back("X-Graftd-Lossy", "true");
   }
   return response;
 }

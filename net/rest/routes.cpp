@@ -3,6 +3,7 @@
 #include "core/text/json_writer.hpp"
 #include "core/time/duration.hpp"
 #include "net/auth/password_hash.hpp"
+#include "net/http/conditions.hpp"
 #include "net/rest/backup.hpp"
 #include "net/rest/body_parser.hpp"
 #include "net/rest/inspection.hpp"
@@ -430,7 +431,18 @@ std::size_t route_id(const Route& route) {
   return static_cast<std::size_t>(&route - routes.data()) + 1;
 }
 
+// Only a write of one key has a revision that a condition could be compared with.
+http::Conditions conditions_of(const Route& route) {
+  const bool writes_one_key =
+      route.kind == RouteKind::put_raw || route.kind == RouteKind::delete_key;
+  return writes_one_key ? http::Conditions::entity_tag : http::Conditions::none;
+}
+
 std::variant<Call, http::Response> parse_call(const Route& route, const RouteRequest& input) {
+  if (const auto error =
+          http::find_unsupported_condition(input.http_request, conditions_of(route))) {
+    return http::bad_request(*error);
+  }
   if (std::optional<http::Response> error = check_content_encoding(input.http_request)) {
     return *std::move(error);
   }

@@ -11,6 +11,7 @@
 #include "net/etcd/grpc_calls.hpp"
 #include "net/etcd/methods.hpp"
 #include "net/grpc/connection.hpp"
+#include "net/http/conditions.hpp"
 #include "net/http/served_by_header.hpp"
 #include "net/rest/backup.hpp"
 #include "net/rest/chaos.hpp"
@@ -407,6 +408,9 @@ void HttpRouter::render_next() {
 void HttpRouter::handle_chaos_request(http::Request&& request, http::Responder&& respond) {
   if (!callbacks_.chaos) {
     return respond(chaos_disabled_response(chaos_setting_));
+  }
+  if (const auto error = http::find_unsupported_condition(request, http::Conditions::none)) {
+    return respond(http::bad_request(*error));
   }
   callbacks_.chaos(std::move(request), std::move(respond));
 }

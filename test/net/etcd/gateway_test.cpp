@@ -52,6 +52,23 @@ TEST_CASE("a key is written, read and deleted through the etcd API") {
         R"({"deleted":"1"})");
 }
 
+TEST_CASE("every method of the gateway refuses a condition in a header") {
+  EtcdNode node;
+  const std::size_t requests_before = node.requests.size();
+  for (const Method& method : all_methods()) {
+    if (method.path.empty()) {
+      continue;
+    }
+    for (const char* header : {"if-match", "if-none-match", "if-unmodified-since"}) {
+      INFO(std::string(method.path), " with ", std::string(header));
+      const http::Response response = node.call(method.path, R"({"key":"YQ=="})", {{header, "*"}});
+      REQUIRE(response.status == 400);
+      CHECK(response.body.contains("If-Match"));
+    }
+  }
+  CHECK(node.requests.size() == requests_before);
+}
+
 TEST_CASE("a put is a transaction only if it has options") {
   EtcdNode node;
   const auto is_transaction = [&](const std::string& options) {

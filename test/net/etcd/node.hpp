@@ -20,17 +20,21 @@ class EtcdNode : public AuthNode {
 
   // Posts `body` to "/v3" + `path` and returns the response. For a streaming response, this is only
   // the first part; read the rest with next_chunk(). Use start_call() for a call that may block.
-  http::Response call(std::string_view path, std::string body) {
+  http::Response call(std::string_view path, std::string body, http::Headers headers = {}) {
     http::Response result;
-    start_call(path, std::move(body), result);
+    start_call(path, std::move(body), result, std::move(headers));
     return result;
   }
 
   // Posts `body` to "/v3" + `path` and stores the response in `result`, whose status is 0 until
   // then. `result` must outlive the call, because a blocking call such as a lock may complete only
   // during a later request.
-  void start_call(std::string_view path, std::string body, http::Response& result) {
+  void start_call(std::string_view path,
+                  std::string body,
+                  http::Response& result,
+                  http::Headers headers = {}) {
     http::Request request;
+    request.headers = std::move(headers);
     request.method = "POST";
     request.path = "/v3" + std::string(path);
     request.body = std::move(body);

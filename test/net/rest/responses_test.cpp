@@ -56,18 +56,24 @@ TEST_CASE("a read response is one line of JSON, as in the original Go demo") {
   CHECK(response.body == "{\"user\":\"kj\"}");
   CHECK(header_value(response, "Content-Type") == "application/json");
   CHECK(header_value(response, "X-Graftd-Index") == "42");
-  CHECK(header_value(response, "X-Graftd-Lossy") == "(none)");
   const http::Response quoted =
       render_with_node_info(make_request("GET", "/key/%22%0A"), kv::GetResponse{"\\", {3}});
   CHECK(quoted.body == R"({"\"\n":"\\"})");
 }
 
-TEST_CASE("a value that is not UTF-8 is rendered as valid JSON and marked as lossy") {
-  const http::Response response =
-      render_with_node_info(make_request("GET", "/key/a"), kv::GetResponse{"x\xff\xfey", {3}});
-  CHECK(response.body == "{\"a\":\"x\xef\xbf\xbd\xef\xbf\xbdy\"}");
-  CHECK(header_value(response, "X-Graftd-Lossy") == "true");
-  CHECK_NOTHROW(boost::json::parse(response.body));
+TEST_CASE("a key or value that JSON cannot hold is refused with the route that returns it") {
+  const std::string streamed(100'000, '\x01');
+  for (const auto& [name, value] : {std::pair<std::string, std::string>{"a", "x\xff\xfey"},
+                                    {"a%2Fb%20c", "cut off \xe2\x82"},
+                                    {"surrogate", "\xed\xa0\x80"},
+                                    {"late", streamed + "\xff"},
+                                    {"%FF", "text"}}) {
+    const http::Response response =
+        render_with_node_info(make_request("GET", "/key/" + name), kv::GetResponse{value, {3}});
+    CHECK(response.status == 406);
+    CHECK(error_json(response).at("code") == "not_utf8");
+    CHECK(error_json(response).at("message").as_string().ends_with("GET /v1/kv/" + name));
+  }
 }
 
 TEST_CASE("a missing key is 404 with the headers of a read") {

@@ -47,9 +47,13 @@ class EscapedValues(unittest.TestCase):
                         self.assertTrue(value == (entry["value"].encode() if is_text
                                                   else base64.b64decode(entry["value_base64"])))
                     response = node.request("GET", "/key/k")
-                    self.assertTrue(response.json() == {"k": value.decode(errors="replace")})
-                    self.assertEqual("Content-Length" in response.headers, is_text)
-                    self.assertEqual("X-Graftd-Lossy" in response.headers, value.endswith(b"\xff"))
+                    if value.endswith(b"\xff"):
+                        self.assertEqual(response.status, 406)
+                        advised_path = response.json()["error"]["message"].split()[-1]
+                        self.assertTrue(node.request("GET", advised_path).body == value)
+                    else:
+                        self.assertTrue(response.json() == {"k": value.decode()})
+                        self.assertEqual("Content-Length" in response.headers, is_text)
 
     def test_unread_responses_neither_exceed_the_memory_bound_nor_pause_the_event_loop(self):
         if is_sanitized():

@@ -1,0 +1,25 @@
+#pragma once
+
+#include "net/http/message.hpp"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+// Finds the conditions of a request (RFC 9110 §13.1) that its route would not evaluate. A write
+// with such a condition must be refused, because the client would take its success as proof that
+// the condition was true.
+
+namespace graftd::http {
+
+// The conditions that a route evaluates.
+enum class Conditions : std::uint8_t {
+  none,
+  entity_tag,  // One If-Match or If-None-Match field.
+};
+
+// Returns the message for a 400 response if `request` has a condition beyond `evaluated`. Returns
+// nullopt if it has none, and for GET and HEAD, which change nothing.
+std::optional<std::string> find_unsupported_condition(const Request& request, Conditions evaluated);
+
+}  // namespace graftd::http
