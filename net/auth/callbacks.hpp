@@ -20,6 +20,12 @@ enum class RequestPurpose : std::uint8_t {
   cleanup,      // Undoes an earlier request, and is executed even if the connection has closed.
 };
 
+// How the keys and values of a response are sent, which determines the memory that they take.
+enum class ResponseEncoding : std::uint8_t {
+  binary,
+  json,  // In base64 or with escapes, which at most doubles their size.
+};
+
 // Metadata that accompanies a client's request to the replica, for tracing, latency metrics,
 // scheduling and authorization.
 struct RequestOrigin {
@@ -37,6 +43,7 @@ struct RequestOrigin {
   // and roles have changed since then.
   std::optional<kv::AuthGuard> guard{};
   SharedAuthor author{};  // Set by AuthContext if the request may change keys.
+  ResponseEncoding encoding = ResponseEncoding::binary;
 };
 
 // Receives the response to a replica request, which may be an error. Called once per request.

@@ -61,7 +61,9 @@ std::shared_ptr<Handler> Handler::open(const Method& method,
                                         required_permission(method, authorizer.service().rules()),
                                         std::string(method.name)),
       authorizer.now() + std::min(options.timeout.value_or(timeout_max), timeout_max),
-      handler);
+      handler,
+      options.wire_format == WireFormat::json ? auth::ResponseEncoding::json
+                                              : auth::ResponseEncoding::binary);
   handler->context_->auth_context()->meter().record().is_stream = method.is_long_lived();
   handler->charges_ = std::move(options.charges);
   handler->wire_format_ = options.wire_format;

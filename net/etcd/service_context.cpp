@@ -50,11 +50,13 @@ ServiceContext::ServiceContext(auth::Authorizer& authorizer, Options options)
 std::shared_ptr<ServiceContext> ServiceContext::for_client(
     std::shared_ptr<auth::AuthContext> client,
     Instant client_deadline,
-    std::optional<std::weak_ptr<const void>> call) const {
+    std::optional<std::weak_ptr<const void>> call,
+    auth::ResponseEncoding encoding) const {
   auto context = std::make_shared<ServiceContext>(*this);
   context->auth_context_ = std::move(client);
   context->client_deadline_ = client_deadline;
   context->call_ = std::move(call);
+  context->encoding_ = encoding;
   return context;
 }
 
@@ -63,7 +65,8 @@ auth::RequestOrigin ServiceContext::origin(auth::RequestPurpose purpose) const {
           .account = account(),
           .purpose = purpose,
           .client_deadline = client_deadline_,
-          .call = call_};
+          .call = call_,
+          .encoding = encoding_};
 }
 
 void ServiceContext::submit(kv::Request request,

@@ -64,11 +64,12 @@ class ServiceContext : public std::enable_shared_from_this<ServiceContext> {
   ServiceContext(auth::Authorizer& authorizer, Options options);
 
   // Returns a copy of this context for the requests of `client`, which waits for its responses
-  // until `client_deadline`, or until `call` expires.
+  // until `client_deadline`, or until `call` expires, and receives them in `encoding`.
   std::shared_ptr<ServiceContext> for_client(
       std::shared_ptr<auth::AuthContext> client,
       Instant client_deadline = {},
-      std::optional<std::weak_ptr<const void>> call = {}) const;
+      std::optional<std::weak_ptr<const void>> call = {},
+      auth::ResponseEncoding encoding = auth::ResponseEncoding::binary) const;
 
   // Returns the client on whose behalf requests are submitted. This function, account() and
   // submit() require a context from for_client().
@@ -136,6 +137,7 @@ class ServiceContext : public std::enable_shared_from_this<ServiceContext> {
   std::shared_ptr<auth::AuthContext> auth_context_;
   Instant client_deadline_{};
   std::optional<std::weak_ptr<const void>> call_;
+  auth::ResponseEncoding encoding_ = auth::ResponseEncoding::binary;
   Options options_;
   // These are shared with the copies that for_client() makes.
   std::shared_ptr<service::WatchFeed> watch_feed_;

@@ -1,5 +1,6 @@
 #include "net/http/http2_request.hpp"
 
+#include "net/http/response_writer.hpp"
 #include "net/http/server_state.hpp"
 
 #include <algorithm>
@@ -158,6 +159,7 @@ void Http2Request::send_chunk(Chunk chunk) {
   enter(Phase::writing);
   is_last_chunk_ = chunk.last;
   chunk.parts.prefix = std::move(chunk.bytes) + chunk.parts.prefix;
+  release_spare_capacity(chunk.parts.prefix);
   if (meter_) {
     meter_->on_sent(chunk.parts.size());
   }

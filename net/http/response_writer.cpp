@@ -14,6 +14,18 @@ constexpr std::size_t coalesce_bytes_max = 1024;
 
 }  // namespace
 
+void release_spare_capacity(std::string& body) {
+  constexpr std::size_t spare_bytes_max = 64 << 10;
+  if (body.capacity() > body.size() + spare_bytes_max) {
+    body.shrink_to_fit();
+  }
+}
+
+void ResponseWriter::set_body(std::string body) {
+  body_ = std::move(body);
+  release_spare_capacity(body_);
+}
+
 // Empty data produces no chunk, because a zero-length chunk would end the body.
 void ResponseWriter::set_chunk(Chunk chunk, bool is_http10) {
   const std::size_t size = chunk.bytes.size() + chunk.parts.size();
@@ -35,11 +47,7 @@ void ResponseWriter::set_chunk(Chunk chunk, bool is_http10) {
   if (!is_http10 && chunk.last) {
     tail += "0\r\n\r\n";
   }
-  // Appending may have doubled the capacity, which is what the client is charged for.
-  constexpr std::size_t spare_bytes_max = 512 << 10;
-  if (body_.capacity() > body_.size() + spare_bytes_max) {
-    body_.shrink_to_fit();
-  }
+  release_spare_capacity(body_);
 }
 
 bool ResponseWriter::write_some(Socket& socket) {

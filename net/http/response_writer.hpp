@@ -14,6 +14,10 @@
 
 namespace graftd::http {
 
+// Frees the unused capacity of a large `body`. Appending may have doubled the capacity, which is
+// what the client is charged for until the body has been sent.
+void release_spare_capacity(std::string& body);
+
 // Holds the output of one HTTP/1.x connection, a response or a chunk, until the socket has accepted
 // it.
 class ResponseWriter {
@@ -24,7 +28,7 @@ class ResponseWriter {
   // Returns the memory that stays allocated between responses, in bytes.
   std::size_t retained_bytes() const { return header_.capacity(); }
 
-  void set_body(std::string body) { body_ = std::move(body); }
+  void set_body(std::string body);
 
   // Makes `chunk` the output after header(), in the chunked transfer coding (RFC 9112 §7.1) unless
   // the client uses HTTP/1.0.

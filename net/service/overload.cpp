@@ -69,8 +69,10 @@ LaneLimits lane_limits(const replica::Options& replica) {
   const auto limit_for = [&](LaneLimit share) {
     return LaneLimit{requests * share.requests / whole_share, bytes / whole_share * share.bytes};
   };
-  return {
-      limit_for(lane_shares.small), limit_for(lane_shares.medium), limit_for(lane_shares.other)};
+  return {limit_for(lane_shares.small),
+          limit_for(lane_shares.medium),
+          limit_for(lane_shares.other),
+          replica.request_bytes_max};
 }
 
 }  // namespace graftd::service

@@ -44,7 +44,8 @@ struct LaneLimit {
 struct LaneLimits {
   LaneLimit small;
   LaneLimit medium;
-  LaneLimit other;  // For each of the remaining lanes.
+  LaneLimit other;                    // For each of the remaining lanes.
+  std::uint64_t value_bytes_max = 0;  // The largest value that a client can write.
 };
 
 // Returns the limits of the lanes in front of a replica with the given options.

@@ -2,6 +2,7 @@
 
 #include "core/kv/read_view.hpp"
 #include "core/replica/requests/request_traits.hpp"
+#include "net/http/socket.hpp"
 
 #include <algorithm>
 #include <memory>
@@ -102,7 +103,10 @@ RequestScheduler::RequestScheduler(boost::asio::io_context& loop,
                                    net::Mailbox& mailbox,
                                    const LaneLimits& limits,
                                    Callbacks callbacks)
-    : mailbox_(mailbox), callbacks_(std::move(callbacks)), poll_timer_(loop, [this] { poll(); }) {
+    : mailbox_(mailbox),
+      callbacks_(std::move(callbacks)),
+      value_bytes_max_(limits.value_bytes_max),
+      poll_timer_(loop, [this] { poll(); }) {
   for (Lane& lane : lanes_) {
     lane.limit = limits.other;
   }
@@ -189,6 +193,15 @@ std::uint64_t RequestScheduler::page_bytes() const {
   return kv::page_budget.bytes + callbacks_.longest_key_bytes();
 }
 
+// A response that the socket does not take at once is also charged for the kernel's send buffer.
+std::uint64_t RequestScheduler::json_response_memory(const kv::Request& request,
+                                                     std::uint64_t estimate) const {
+  const std::uint64_t bytes =
+      2 *
+      (replica::is_paged(request) ? std::min(estimate, page_bytes() + value_bytes_max_) : estimate);
+  return bytes <= http::kernel_unsent_bytes_max ? bytes : bytes + http::kernel_unsent_bytes_max;
+}
+
 RequestScheduler::Size RequestScheduler::measure(const Call& call) const {
   const kv::Request& request = call.request;
   const std::uint64_t estimate = callbacks_.estimate_response_bytes(request);
@@ -204,7 +217,9 @@ RequestScheduler::Size RequestScheduler::measure(const Call& call) const {
   const bool gets_only_errors = call.origin.account->trust() == net::Trust::anonymous;
   if (size.has_large_response() && can_wait && !gets_only_errors) {
     // A page exceeds its budget if a single value does.
-    size.reservation = std::max(size.response, std::min(2 * estimate, page_reservation_max));
+    size.reservation = call.origin.encoding == auth::ResponseEncoding::json
+                           ? json_response_memory(request, estimate)
+                           : std::max(size.response, std::min(2 * estimate, page_reservation_max));
   }
   return size;
 }

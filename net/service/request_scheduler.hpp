@@ -158,6 +158,8 @@ class RequestScheduler {
   static std::optional<net::Charge> try_reserve(const Call& call, Size size, net::Turn& turn);
 
   std::uint64_t page_bytes() const;
+  // Returns the memory that the JSON response to `request` holds until it has been sent.
+  std::uint64_t json_response_memory(const kv::Request& request, std::uint64_t estimate) const;
   Size measure(const Call& call) const;
   // Returns null if the request is passed on directly.
   Lane* lane_for(const Call& call, Size size);
@@ -172,6 +174,7 @@ class RequestScheduler {
 
   net::Mailbox& mailbox_;
   const Callbacks callbacks_;
+  const std::uint64_t value_bytes_max_;
   std::array<Lane, 9> lanes_;
   net::LazyTimer poll_timer_;
   bool is_poll_scheduled_ = false;

@@ -467,6 +467,7 @@ void HttpRouter::handle_api_request(const AuthContextPtr& auth_context,
   call.route.sees_everything =
       (call.route.kind == rest::RouteKind::status || call.route.kind == rest::RouteKind::history) &&
       auth_context->sees_everything();
+  const bool is_raw = call.route.kind == rest::RouteKind::get_raw && !call.route.format.json;
   // This is the common path. The callback captures little, so that its allocation is cheap.
   auth::ResponseCallback done =
       [this, account, meter, route = std::move(call.route), respond = std::move(respond)](
@@ -477,6 +478,7 @@ void HttpRouter::handle_api_request(const AuthContextPtr& auth_context,
         respond(render_for_connection(*account, *meter, route, result, node_info_));
       };
   auth::RequestOrigin origin{std::move(call.op_id), received_at, std::move(account)};
+  origin.encoding = is_raw ? auth::ResponseEncoding::binary : auth::ResponseEncoding::json;
   if (const auto* leases = std::get_if<kv::LeasesRequest>(&*call.request)) {
     return service::read_lease_pages(
         auth_context, *leases, call.timeout, std::move(origin), std::move(done));

@@ -45,16 +45,19 @@ class SchedulerFixture {
             const std::string& key,
             auth::RequestPurpose purpose = auth::RequestPurpose::ordinary,
             net::Outbox* responses = nullptr) {
-    scheduler_.schedule(
-        {request_for(key),
-         now + std::chrono::seconds(5),
-         {.op_id = {}, .account = account, .purpose = purpose, .client_deadline = client_deadline},
-         [this, key](const replica::ClientResponse& response) {
-           if (std::holds_alternative<kv::Error>(response.body)) {
-             rejected.push_back(key);
-           }
-         },
-         responses});
+    scheduler_.schedule({request_for(key),
+                         now + std::chrono::seconds(5),
+                         {.op_id = {},
+                          .account = account,
+                          .purpose = purpose,
+                          .client_deadline = client_deadline,
+                          .encoding = encoding},
+                         [this, key](const replica::ClientResponse& response) {
+                           if (std::holds_alternative<kv::Error>(response.body)) {
+                             rejected.push_back(key);
+                           }
+                         },
+                         responses});
   }
 
   void respond_to_oldest() {
@@ -82,6 +85,7 @@ class SchedulerFixture {
 
   Instant now{};
   Instant client_deadline{};
+  auth::ResponseEncoding encoding = auth::ResponseEncoding::binary;
   boost::asio::io_context loop;
   std::vector<std::string> started;
   std::vector<std::string> rejected;
@@ -117,6 +121,19 @@ class SchedulerFixture {
 };
 
 }  // namespace
+
+TEST_CASE_FIXTURE(SchedulerFixture, "a JSON response reserves memory for its escaped form") {
+  const Account ann = connect("ann");
+  const std::size_t idle = memory_used();
+  read(ann, "large");
+  CHECK(memory_used() - idle == 4U << 20U);
+  respond_to_all();
+  encoding = auth::ResponseEncoding::json;
+  read(ann, "large");
+  CHECK(memory_used() - idle > 8U << 20U);
+  respond_to_all();
+  CHECK(memory_used() == idle);
+}
 
 TEST_CASE_FIXTURE(SchedulerFixture, "a small request does not wait for large ones") {
   const Account ann = connect("ann");
