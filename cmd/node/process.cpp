@@ -2,7 +2,9 @@
 
 #include "cmd/cli/logging/log.hpp"
 #include "cmd/cli/logging/recurring_warnings.hpp"
+#include "cmd/cli/parsing/environment.hpp"
 #include "cmd/cli/parsing/flag_values.hpp"
+#include "cmd/node/log/sd_notify.hpp"
 #include "cmd/node/monitoring/metrics.hpp"
 #include "cmd/node/options/sizing.hpp"
 #include "cmd/node/running_node.hpp"
@@ -107,6 +109,7 @@ struct Process::Lasting {
 
   const Options options;
   ClientPorts ports;
+  nodelog::SystemdNotifier systemd{cli::process_environment};
   Condition condition = Condition::intact;
   std::optional<kv::StateMachine> old_store;  // The next run frees it while it answers probes.
 };
@@ -123,6 +126,7 @@ class Process::Run {
  private:
   void start_node(OpenedStore opened, StoredFormation& formation);
   void log_progress_after(Duration delay, const store::DataDirectory& directory);
+  void feed_watchdog_while_opening();
   HttpCallbacks http_callbacks();
   http::Response metrics() const;
   void audit(const auth::AuditRecord& record);
@@ -136,6 +140,7 @@ class Process::Run {
   asio::io_context loop_{1};
   const Instant started_at_ = net::instant_now();
   asio::steady_timer progress_timer_{loop_};
+  asio::steady_timer watchdog_timer_{loop_};
   InFlightRequests requests_;
   ClientServer client_server_;
   std::optional<RunningNode> node_;
@@ -147,7 +152,9 @@ std::optional<int> Process::Run::run(StoredFormation& formation, asio::signal_se
   client_server_.publish(initial_service_);
   client_server_.start();
   log_progress_after(progress_interval_min, formation.directory());
-  std::packaged_task<OpenedStore()> open([&] { return open_store(options_, formation); });
+  feed_watchdog_while_opening();
+  std::packaged_task<OpenedStore()> open(
+      [&] { return open_store(options_, formation, lasting_.systemd); });
   std::future<OpenedStore> opened = open.get_future();
   const std::jthread opener([&] {
     pthread_setname_np(pthread_self(), "graftd-open");
@@ -171,8 +178,14 @@ std::optional<int> Process::Run::run(StoredFormation& formation, asio::signal_se
 }
 
 void Process::Run::start_node(OpenedStore opened, StoredFormation& formation) {
-  node_.emplace(
-      options_, std::move(opened), formation, loop_, client_server_, requests_, liveness_);
+  node_.emplace(options_,
+                std::move(opened),
+                formation,
+                loop_,
+                client_server_,
+                requests_,
+                liveness_,
+                lasting_.systemd);
   opening_ = false;
 }
 
@@ -190,6 +203,18 @@ void Process::Run::log_progress_after(Duration delay, const store::DataDirectory
                        {"elapsed", format_duration(elapsed)}});
     log_progress_after(std::min(2 * delay, progress_interval_max), directory);
   });
+}
+
+// The watchdog may be running already: a node reports readiness while it waits for its peers, and
+// opens its store again after it has served. Once there is a RunningNode, its tick takes over.
+void Process::Run::feed_watchdog_while_opening() {
+  if (node_) {
+    return;
+  }
+  lasting_.systemd.feed_watchdog();
+  watchdog_timer_.expires_after(std::chrono::seconds(1));
+  watchdog_timer_.async_wait(
+      [this](boost::system::error_code /*error*/) { feed_watchdog_while_opening(); });
 }
 
 HttpCallbacks Process::Run::http_callbacks() {

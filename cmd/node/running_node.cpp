@@ -114,11 +114,13 @@ RunningNode::RunningNode(const Options& options,
                          asio::io_context& loop,
                          ClientServer& client_server,
                          InFlightRequests& requests,
-                         Liveness& liveness)
+                         Liveness& liveness,
+                         nodelog::SystemdNotifier& systemd)
     : loop_(loop),
       client_server_(client_server),
       requests_(requests),
       liveness_(liveness),
+      systemd_(systemd),
       directory_(formation.directory()),
       options_(for_running_replica(options)),
       identity_(

@@ -70,7 +70,8 @@ class RunningNode {
               boost::asio::io_context& loop,
               ClientServer& client_server,
               InFlightRequests& requests,
-              Liveness& liveness);
+              Liveness& liveness,
+              nodelog::SystemdNotifier& systemd);
   RunningNode(const RunningNode&) = delete;
   RunningNode& operator=(const RunningNode&) = delete;
 
@@ -135,6 +136,7 @@ class RunningNode {
   ClientServer& client_server_;
   InFlightRequests& requests_;
   Liveness& liveness_;
+  nodelog::SystemdNotifier& systemd_;
   store::DataDirectory& directory_;
   // Whether the messages of Policy::etcd_log_lines have been logged.
   bool has_logged_ready_ = false;
@@ -146,7 +148,6 @@ class RunningNode {
   boost::asio::signal_set signals_{loop_};
   boost::asio::steady_timer tick_timer_{loop_};
   net::LazyTimer replica_timer_{loop_, [this] { replica_loop_.tick(); }};
-  nodelog::SystemdNotifier systemd_{cli::process_environment};
   StallDetector stall_detector_;
   net::PauseMonitor pauses_{loop_};
   const Options options_;

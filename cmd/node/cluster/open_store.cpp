@@ -112,11 +112,14 @@ StartupError only_voter_error(const std::string& loss, const Options& options) {
 // The state of open_store().
 class Opener {
  public:
-  Opener(const Options& options, StoredFormation& stored_formation)
+  Opener(const Options& options,
+         StoredFormation& stored_formation,
+         nodelog::SystemdNotifier& systemd)
       : options_(options),
         formation_(stored_formation),
         machine_(stored_formation.machine()),
-        directory_(stored_formation.directory()) {
+        directory_(stored_formation.directory()),
+        systemd_(systemd) {
     if (store::log::LogStore::exists(directory_)) {
       load();
     }
@@ -593,6 +596,7 @@ class Opener {
   StoredFormation& formation_;
   formation::Formation& machine_;
   store::DataDirectory& directory_;
+  nodelog::SystemdNotifier& systemd_;
   std::optional<OpenedStore> stored_;
   std::optional<Damage> damage_;
   formation::View view_;
@@ -600,7 +604,6 @@ class Opener {
   EtcdDirectory::Contents etcd_;
   bool is_loading_ = true;
   Instant started_at_;
-  nodelog::SystemdNotifier systemd_{cli::process_environment};
   boost::asio::io_context loop_{1};
   const boost::asio::executor_work_guard<boost::asio::io_context::executor_type> keeps_running_{
       loop_.get_executor()};
@@ -718,8 +721,10 @@ std::optional<Record> StoredFormation::take_changed_record() {
   return saved_;
 }
 
-OpenedStore open_store(const Options& options, StoredFormation& formation) {
-  return Opener(options, formation).run();
+OpenedStore open_store(const Options& options,
+                       StoredFormation& formation,
+                       nodelog::SystemdNotifier& systemd) {
+  return Opener(options, formation, systemd).run();
 }
 
 void check_store(const Options& options, store::DataDirectory& directory) {

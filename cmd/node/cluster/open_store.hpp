@@ -3,6 +3,7 @@
 #include "cmd/node/cluster/formation_messages.hpp"
 #include "cmd/node/cluster/peer_query.hpp"
 #include "cmd/node/cluster/startup_error.hpp"
+#include "cmd/node/log/sd_notify.hpp"
 #include "cmd/node/options/options.hpp"
 #include "core/cluster/configuration.hpp"
 #include "core/formation/formation.hpp"
@@ -91,7 +92,9 @@ struct OpenedStore {
 // Opens the node's store after creating, converting, joining or forcing a cluster as `formation`
 // decides. Listens on the peer port meanwhile. Blocks, possibly forever, while the node waits for
 // others. Throws StartupError or store::StoreError if the node cannot start.
-OpenedStore open_store(const Options& options, StoredFormation& formation);
+OpenedStore open_store(const Options& options,
+                       StoredFormation& formation,
+                       nodelog::SystemdNotifier& systemd);
 
 // Checks that a node with `options` could start on the contents of `directory`, without modifying
 // the directory or contacting other nodes. Throws StartupError or store::StoreError if not, for

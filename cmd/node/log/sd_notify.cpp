@@ -51,6 +51,28 @@ SystemdNotifier::~SystemdNotifier() {
   }
 }
 
+void SystemdNotifier::notify_ready() {
+  send("READY=1");
+  is_ready_ = true;
+}
+
+void SystemdNotifier::notify_waiting() {
+  status_ = "waiting for the other nodes";
+  send("READY=1\nSTATUS=" + status_);
+  is_ready_ = true;
+}
+
+void SystemdNotifier::notify_converting() {
+  status_ = "converting etcd's data with the other members";
+  send("EXTEND_TIMEOUT_USEC=3600000000\nSTATUS=" + status_);
+}
+
+void SystemdNotifier::feed_watchdog() const {
+  if (watchdog_enabled_ && is_ready_) {
+    send("WATCHDOG=1");
+  }
+}
+
 void SystemdNotifier::on_tick(const kv::StatusResponse& status) {
   if (socket_ < 0) {
     return;

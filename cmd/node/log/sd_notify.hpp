@@ -3,6 +3,7 @@
 #include "core/base/types.hpp"
 #include "core/kv/request.hpp"
 
+#include <atomic>
 #include <functional>
 #include <optional>
 #include <string>
@@ -11,7 +12,7 @@ namespace graftd::nodelog {
 
 // Reports the node's state to systemd, or to any service manager that sets NOTIFY_SOCKET
 // (sd_notify(3)). Does nothing without that variable. Sending never blocks: a datagram that cannot
-// be sent at once is dropped. Not thread-safe.
+// be sent at once is dropped. Only feed_watchdog() may be called concurrently with other methods.
 class SystemdNotifier {
  public:
   // Returns the value of an environment variable, or nullopt if it is unset.
@@ -26,16 +27,18 @@ class SystemdNotifier {
   SystemdNotifier& operator=(const SystemdNotifier&) = delete;
 
   // Notifies systemd that startup is complete, so that units ordered after this one may start.
-  void notify_ready() const { send("READY=1"); }
+  // It starts the watchdog, which then runs until the process stops.
+  void notify_ready();
 
-  // Like notify_ready(), for a node that waits for other nodes. Call it repeatedly, because it is
-  // also the watchdog's keep-alive.
-  void notify_waiting() const { send("READY=1\nWATCHDOG=1\nSTATUS=waiting for the other nodes"); }
+  // Like notify_ready(), for a node that waits for other nodes.
+  void notify_waiting();
 
   // Asks systemd for an hour more to start, because a conversion waits for all members.
-  void notify_converting() const {
-    send("EXTEND_TIMEOUT_USEC=3600000000\nSTATUS=converting etcd's data with the other members");
-  }
+  void notify_converting();
+
+  // Sends a keep-alive if the watchdog has started. Call it about once a second while there is no
+  // status for on_tick().
+  void feed_watchdog() const;
 
   // Notifies systemd that the node has begun to shut down.
   void notify_stopping() const { send("STOPPING=1\nSTATUS=shutting down"); }
@@ -49,6 +52,7 @@ class SystemdNotifier {
 
   int socket_ = -1;  // -1 if notifications are disabled.
   bool watchdog_enabled_ = false;
+  std::atomic<bool> is_ready_ = false;
   std::string status_;  // The last status line sent.
 };
 

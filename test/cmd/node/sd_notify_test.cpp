@@ -102,6 +102,21 @@ TEST_CASE("watchdog keep-alives are sent only if WATCHDOG_PID is this process") 
   CHECK(systemd.receive() == "STATUS=following node1 in term 5");
 }
 
+TEST_CASE("the watchdog is fed from the first READY=1 on") {
+  const std::string name = "@graftd-waiting-" + std::to_string(::getpid());
+  const FakeSystemd systemd(name);
+  for (const auto report : {&SystemdNotifier::notify_ready, &SystemdNotifier::notify_waiting}) {
+    SystemdNotifier notifier(
+        make_environment({{"NOTIFY_SOCKET", name}, {"WATCHDOG_USEC", "3000000"}}));
+    notifier.feed_watchdog();
+    CHECK(systemd.receive() == "nothing");
+    (notifier.*report)();
+    CHECK(systemd.receive().starts_with("READY=1"));
+    notifier.feed_watchdog();
+    CHECK(systemd.receive() == "WATCHDOG=1");
+  }
+}
+
 TEST_CASE("a missing or invalid notification socket is ignored") {
   const std::string name = "graftd-ignored-" + std::to_string(::getpid());
   const FakeSystemd systemd("@" + name);
