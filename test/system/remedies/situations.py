@@ -171,6 +171,15 @@ def address_of_a_lost_member(cluster):
     return Advice.of_command(new, " ".join(["graftd node check", *new.node_flags(), *new.usual_flags]))
 
 
+def other_node_at_a_lost_address(cluster):
+    first, _, lost = cluster.form()
+    new = cluster.add_machine()
+    new.http_port, new.raft_port = lost.halt().http_port, lost.raft_port
+    new.boot(*cluster.join_flags(first))
+    new.header()
+    return Advice(lost)
+
+
 def corrupt_alarm(cluster):
     first, _, member = cluster.form()
     first.call("maintenance/alarm", action="ACTIVATE", alarm="CORRUPT", memberID=member.header()["member_id"])

@@ -33,6 +33,7 @@ REMEDIES = [
         only=DROP_IN),
     Row("start it, or run `graftd client members remove", when.long_silent_voter, do.start_again, do.run_removal,
         only=NODE),
+    Row("If it is gone for good, run", when.in_status(when.other_node_at_a_lost_address), do.run_removal, only=NODE),
     Row("Remove it if it will not return", when.added_member_never_starts, do.remove_member, only=NODE),
     Row("or remove that member first", when.address_of_a_lost_member, do.remove_owner_of_address,
         do.choose_another_address, only=NODE),

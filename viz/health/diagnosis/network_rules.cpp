@@ -399,6 +399,11 @@ void check_unreachable(Evaluation& evaluation) {
     if (silence.error_code == DialError::refused) {
       advice += " If it exits or cannot start, its log says why.";
     }
+    // This code includes a handshake with another node at the member's address. The member may
+    // still run elsewhere, because members can swap addresses.
+    if (silence.error_code == DialError::other && !silence.shut_down) {
+      advice += fmt::format(" If it is gone for good, run `graftd client members remove {}`.", id);
+    }
     if (evaluation.public_reports().contains(id) &&
         !evaluation.public_reports().at(id)->service.is_serving()) {
       explanation = fmt::format("{} does not respond to its peers, and says: {}.",

@@ -199,6 +199,18 @@ TEST_CASE_FIXTURE(ThreeReports, "a failed DNS lookup is not blamed on a firewall
   CHECK(worst().explanation.ends_with("because a DNS lookup fails: DNS lookup timeout."));
 }
 
+TEST_CASE_FIXTURE(ThreeReports,
+                  "removal is advised if another node has a silent member's address") {
+  silence_c(5);
+  const auto advice_for = [&](DialError error) {
+    a.peers[1].error_code = b.peers[1].error_code = error;
+    return diagnose({a, b}).at(0).advice;
+  };
+  CHECK(advice_for(DialError::other)
+            .ends_with("gone for good, run `graftd client members remove c`."));
+  CHECK_FALSE(advice_for(DialError::refused).contains("remove"));
+}
+
 TEST_CASE_FIXTURE(ThreeReports, "a member that shut down cleanly has a minute to return") {
   a.peers[1].shut_down = true;
   silence_c(59);
