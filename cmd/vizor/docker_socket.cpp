@@ -28,8 +28,11 @@ std::string find_docker_socket(const cli::Environment& environment) {
         host));
   }
   std::string default_path = "/var/run/docker.sock";
+  const std::string user_directory = environment("XDG_RUNTIME_DIR").value_or("");
+  // The user's Podman comes before that of root, whose socket only root may open.
   for (const std::string& path : {default_path,
-                                  environment("XDG_RUNTIME_DIR").value_or("") + "/docker.sock",
+                                  user_directory + "/docker.sock",
+                                  user_directory + "/podman/podman.sock",
                                   std::string("/run/podman/podman.sock")}) {
     if (is_socket(path)) {
       return path;

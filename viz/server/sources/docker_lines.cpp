@@ -18,6 +18,8 @@ constexpr std::size_t header_bytes = 8;
 constexpr std::size_t timestamp_bytes = 31;
 // A chunk has 16,384 bytes, or slightly more or fewer if the split fell inside a UTF-8 character.
 constexpr std::size_t chunk_bytes_min = 16'300;
+// The start of every event line; see core/event/json_line.cpp.
+constexpr std::string_view event_prefix = R"({"v":1,)";
 
 enum class FrameType : unsigned char {
   standard_input = 0,
@@ -57,24 +59,39 @@ void strip_line_end(std::string& text) {
   }
 }
 
-// Removes the timestamps that precede the second and later chunks of a long line.
-void strip_chunk_timestamps(DockerLine& line) {
-  const std::string timestamp_prefix = line.timestamp + " ";
-  std::size_t from = chunk_bytes_min;
-  while (from < line.text.size()) {
-    const std::size_t found = line.text.find(timestamp_prefix, from);
-    if (found == std::string::npos) {
-      return;
-    }
-    line.text.erase(found, timestamp_prefix.size());
-    from = found + chunk_bytes_min;
+bool is_json_object(std::string_view text) { return text.starts_with('{'); }
+
+// Returns true if `chunk` is the next part of the unfinished `line`.
+bool continues(const DockerLine& line, const DockerLine& chunk) {
+  if (chunk.text.starts_with(event_prefix)) {
+    return false;
   }
+  return chunk.timestamp == line.timestamp || is_json_object(line.text);
+}
+
+// Returns the position of the next chunk's timestamp in `text`, which follows the timestamp of
+// `chunk` in a log without frames, or npos. `is_json` says whether the line is a JSON object.
+std::size_t find_next_chunk(std::string_view text, const DockerLine& chunk, bool is_json) {
+  if (!is_json) {
+    return text.find(chunk.timestamp + " ", chunk_bytes_min);
+  }
+  // A time that the line itself mentions is usually earlier than the read of the line.
+  const std::size_t size = chunk.timestamp.size();
+  for (std::size_t end = text.find(' ', size); end != std::string_view::npos;
+       end = text.find(' ', end + 1)) {
+    const std::optional<std::int64_t> time_ns = parse_timestamp(text.substr(end - size, size));
+    if (time_ns && *time_ns >= chunk.time_ns) {
+      return end - size;
+    }
+  }
+  return std::string_view::npos;
 }
 
 std::uint64_t hash_line(const DockerLine& line) {
   Digest hash = digest_of(line.timestamp);
   hash = digest_of(line.stream, hash);
-  return digest_of(line.text, hash).value;
+  const std::string_view text = line.text;
+  return digest_of(text.substr(std::min(line.last_chunk_at, text.size())), hash).value;
 }
 
 }  // namespace
@@ -120,32 +137,50 @@ std::string DockerLogParser::parse_chunk(const std::string& stream,
     return "a line of the container's log has no timestamp";
   }
   parsed->stream = stream;
-  auto partial = partial_lines_.find(stream);
-  // All chunks of a line have the same timestamp. A different one means that the previous line was
-  // the last output of a process that exited without a newline.
-  if (partial != partial_lines_.end() && partial->second.line.timestamp != parsed->timestamp) {
-    out.push_back(std::move(partial->second.line));
+  add_chunk(*std::move(parsed), out);
+  return {};
+}
+
+void DockerLogParser::add_chunk(DockerLine chunk, std::vector<DockerLine>& out) {
+  const bool ends_line = chunk.text.ends_with('\n');
+  auto partial = partial_lines_.find(chunk.stream);
+  if (partial != partial_lines_.end() && !continues(partial->second, chunk)) {
+    out.push_back(std::move(partial->second));
     partial_lines_.erase(partial);
     partial = partial_lines_.end();
   }
   if (partial == partial_lines_.end()) {
-    partial =
-        partial_lines_.emplace(stream, PartialLine{.line = std::move(*parsed), .truncated = false})
-            .first;
-  } else if (!partial->second.truncated) {
-    partial->second.line.text += parsed->text;
+    partial = partial_lines_.try_emplace(chunk.stream).first;
   }
-  DockerLine& line = partial->second.line;
-  if (line.text.size() > line_bytes_max) {
-    line.text.resize(line_bytes_max);
-    partial->second.truncated = true;
-  }
-  if (chunk.ends_with('\n')) {
+  DockerLine& line = partial->second;
+  chunk.last_chunk_at = line.text.size();
+  chunk.text = std::move(line.text) + chunk.text;
+  line = std::move(chunk);
+  line.text.resize(std::min(line.text.size(), line_bytes_max));
+  if (ends_line) {
     strip_line_end(line.text);
     out.push_back(std::move(line));
     partial_lines_.erase(partial);
   }
-  return {};
+}
+
+// Without frames, the timestamps of the second and later chunks are in the middle of the text.
+void DockerLogParser::add_raw_line(DockerLine line, std::vector<DockerLine>& out) {
+  const std::string text = std::exchange(line.text, {}) + "\n";
+  const bool is_json = is_json_object(text);
+  line.stream = "stdout";
+  std::string_view rest = text;
+  for (;;) {
+    const std::size_t next = find_next_chunk(rest, line, is_json);
+    line.text = rest.substr(0, next);
+    add_chunk(line, out);
+    if (next == std::string_view::npos) {
+      return;
+    }
+    line.timestamp = rest.substr(next, line.timestamp.size());
+    line.time_ns = parse_timestamp(line.timestamp).value_or(line.time_ns);
+    rest.remove_prefix(next + line.timestamp.size() + 1);
+  }
 }
 
 std::string DockerLogParser::parse_raw(std::vector<DockerLine>& out) {
@@ -165,10 +200,7 @@ std::string DockerLogParser::parse_raw(std::vector<DockerLine>& out) {
         error = "a line of the container's log has no timestamp";
         break;
       }
-      line->stream = "stdout";
-      strip_chunk_timestamps(*line);
-      strip_line_end(line->text);
-      out.push_back(std::move(*line));
+      add_raw_line(*std::move(line), out);
     }
     input.remove_prefix(size);
   }
@@ -177,19 +209,16 @@ std::string DockerLogParser::parse_raw(std::vector<DockerLine>& out) {
 }
 
 void DockerLogParser::finish(std::vector<DockerLine>& out) {
-  for (auto& [stream, partial] : partial_lines_) {
-    strip_line_end(partial.line.text);
-    out.push_back(std::move(partial.line));
+  for (auto& [stream, line] : partial_lines_) {
+    strip_line_end(line.text);
+    out.push_back(std::move(line));
   }
   partial_lines_.clear();
   std::optional<DockerLine> last =
       tty_ && !skipping_ ? parse_timestamped_line(buffer_) : std::optional<DockerLine>();
   buffer_.clear();
   if (last) {
-    last->stream = "stdout";
-    strip_chunk_timestamps(*last);
-    strip_line_end(last->text);
-    out.push_back(std::move(*last));
+    add_raw_line(*std::move(last), out);
   }
 }
 

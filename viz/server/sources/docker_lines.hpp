@@ -15,18 +15,24 @@ namespace graftd::viz::sources {
 
 // One line of a container's output, with the metadata that the Docker daemon stored for it.
 struct DockerLine {
-  std::string stream;        // "stdout" or "stderr".
-  std::string timestamp;     // The daemon's RFC 3339 timestamp, verbatim.
-  std::int64_t time_ns = 0;  // `timestamp` in nanoseconds since the Unix epoch.
-  std::string text;          // Without the line terminator.
+  std::string stream;             // "stdout" or "stderr".
+  std::string timestamp;          // The daemon's RFC 3339 timestamp of the last chunk, verbatim.
+  std::int64_t time_ns = 0;       // `timestamp` in nanoseconds since the Unix epoch.
+  std::string text;               // Without the line terminator.
+  std::size_t last_chunk_at = 0;  // Where the last chunk begins in `text`; may be past its end.
   bool operator==(const DockerLine&) const = default;
 };
 
 // An incremental parser that splits the response body of Docker's `GET
 // /containers/ID/logs?timestamps=1` into lines. For a container without a TTY the body consists of
-// frames that multiplex stdout and stderr; with a TTY it is raw text. The daemon stores a line
-// longer than 16 KiB as several chunks, each with a timestamp in front, and the parser reassembles
-// them.
+// frames that multiplex stdout and stderr; with a TTY it is raw text. The daemon may store a line
+// as several chunks, each with a timestamp in front, and the parser reassembles them:
+//
+// * Docker cuts a line every 16 KiB, and gives all of its chunks the same timestamp.
+// * Podman's driver k8s-file cuts wherever a read of the output ends, and gives each chunk the time
+//   of its read. Such chunks look like the unfinished line of a process that was killed and the
+//   first line of its successor. They are therefore joined only if the line is a JSON object, which
+//   is useless in parts, and the later chunk does not begin an event.
 class DockerLogParser {
  public:
   // The largest payload of one frame of the log stream. feed() reports a larger frame as an error.
@@ -47,27 +53,25 @@ class DockerLogParser {
   void finish(std::vector<DockerLine>& out);
 
  private:
-  struct PartialLine {
-    DockerLine line;
-    bool truncated = false;
-  };
-
   std::string parse_frames(std::vector<DockerLine>& out);
   std::string parse_chunk(const std::string& stream,
                           std::string_view chunk,
                           std::vector<DockerLine>& out);
+  void add_chunk(DockerLine chunk, std::vector<DockerLine>& out);
+  void add_raw_line(DockerLine line, std::vector<DockerLine>& out);
   std::string parse_raw(std::vector<DockerLine>& out);
 
   bool tty_;
   std::string buffer_;
   bool skipping_ = false;  // TTY only: discarding the rest of an overlong line.
-  std::map<std::string, PartialLine> partial_lines_;  // Unfinished lines, by stream.
+  std::map<std::string, DockerLine> partial_lines_;  // Unfinished lines, by stream.
 };
 
 // Remembers how far a container's log has been read, so that the log can be reopened without losing
 // or repeating lines. Docker's `since` parameter is inclusive, and the timestamps of stdout and
 // stderr are not strictly ordered. The cursor therefore resumes slightly before the newest line and
-// keeps hashes of the recent lines to filter out the repeated ones.
+// keeps hashes of the recent lines to filter out the repeated ones. A reopened log can begin in the
+// middle of a line, so a line is identified by its last chunk.
 class DockerLogCursor {
  public:
   // The assumed limit on how far a line's timestamp can precede that of an earlier line. A reopened

@@ -4,6 +4,7 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -35,6 +36,21 @@ std::vector<DockerLine> parse_in_chunks(bool tty,
     CHECK(parser.feed(std::string_view(bytes).substr(at, chunk_size), lines).empty());
   }
   return lines;
+}
+
+// Returns the log that Podman's driver k8s-file makes of `reads`, which are a second apart. The log
+// begins with reads[first].
+std::string podman_log(bool tty, const std::vector<std::string>& reads, std::size_t first = 0) {
+  std::string log;
+  for (std::size_t read = first; read < reads.size(); ++read) {
+    const std::int64_t time_ns = start_ns + static_cast<std::int64_t>(read) * 1'000'000'000;
+    for (std::string rest = reads[read]; !rest.empty();) {
+      const std::string chunk = rest.substr(0, std::min(rest.find('\n'), rest.size()) + 1);
+      log += tty ? docker_timestamp(time_ns) + " " + chunk : docker_frame(1, time_ns, chunk);
+      rest.erase(0, chunk.size());
+    }
+  }
+  return log;
 }
 
 DockerLine line_at(std::int64_t time_ns, const std::string& text) {
@@ -150,6 +166,45 @@ TEST_CASE("with a TTY, an overlong line is truncated and the next line is intact
   REQUIRE(lines.size() == 2);
   CHECK(lines[0].text.size() <= DockerLogParser::line_bytes_max);
   CHECK(lines[1].text == "next");
+}
+
+TEST_CASE("events are reassembled wherever Podman cuts them") {
+  const std::string first =
+      R"({"v":1,"seq":1,"key":")" + docker_timestamp(start_ns - 1) + R"( a"})";
+  const std::string second = R"({"v":1,"seq":2,"peer":{"id":"a b"}})";
+  for (const bool tty : {false, true}) {
+    const std::string line_end = tty ? "\r\n" : "\n";
+    const std::string output = first + line_end + second + line_end;
+    for (std::size_t size = 1; size <= output.size(); ++size) {
+      std::vector<std::string> reads;
+      for (std::size_t at = 0; at < output.size(); at += size) {
+        reads.push_back(output.substr(at, size));
+      }
+      CHECK(texts(parse_in_chunks(tty, podman_log(tty, reads), 100)) ==
+            std::vector<std::string>{"stdout " + first, "stdout " + second});
+    }
+  }
+}
+
+TEST_CASE("the unfinished event of a killed node does not swallow the next event") {
+  for (const bool tty : {false, true}) {
+    const std::string log = podman_log(tty, {R"({"v":1,"se)", "{\"v\":1,\"seq\":1}\n"});
+    CHECK(texts(parse_in_chunks(tty, log, 100)) ==
+          std::vector<std::string>{R"(stdout {"v":1,"se)", R"(stdout {"v":1,"seq":1})"});
+  }
+}
+
+TEST_CASE("the end of a line that a reopened stream begins with is not new") {
+  const std::vector<std::string> reads = {R"({"v":1,"se)", "q\":1}\n", "{\"v\":1,\"seq\":2}\n"};
+  for (const bool tty : {false, true}) {
+    DockerLogCursor cursor;
+    CHECK(cursor.record_if_new(parse_in_chunks(tty, podman_log(tty, reads), 100).at(0)));
+    CHECK(cursor.since() == "1700000000.900000000");
+    cursor.start_stream();
+    const auto lines = parse_in_chunks(tty, podman_log(tty, reads, /*first=*/1), 100);
+    CHECK_FALSE(cursor.record_if_new(lines.at(0)));
+    CHECK(cursor.record_if_new(lines.at(1)));
+  }
 }
 
 TEST_CASE("lines repeated by a reopened stream are distinguished from new lines") {
