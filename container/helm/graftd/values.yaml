@@ -50,17 +50,23 @@ podAnnotations: {}
 
 clusterDomain: cluster.local
 
+# The chart needs either tls.enabled, or insecure together with networkPolicy.clients.
 tls:
-  # Without TLS, every pod that can reach the members can read and write all data. With TLS, each
-  # identity needs a Secret with ca.crt, tls.crt and tls.key. For the release "graftd", the names are
-  # graftd-0-tls and so on, plus graftd-vizor-tls, graftd-metrics-tls and graftd-archive-tls if enabled.
+  # With TLS, each identity needs a Secret with ca.crt, tls.crt and tls.key. For the release "graftd", the
+  # names are graftd-0-tls and so on, plus graftd-vizor-tls, graftd-metrics-tls and graftd-archive-tls if enabled.
   enabled: false
+
+# Allows a release without TLS, in which every pod that can reach the members can read and write all data.
+# With tls.enabled, this setting has no effect.
+insecure: false
 
 # A NetworkPolicy that admits only the members to the peer port, and others only to the client port.
 networkPolicy:
+  # Only a release with TLS can turn it off.
   enabled: true
-  # The `from` list of the client port and of the archiver's metrics, such as [{podSelector: {}}]. It must
-  # cover vizor and Prometheus. An empty list admits everyone, even in a namespace that denies by default.
+  # The `from` list of the client port, of the archiver's metrics and, without TLS, of vizor, such as
+  # [{podSelector: {}}]. It must cover vizor and Prometheus. Only a release with TLS can leave it empty, which
+  # admits everyone, even in a namespace that denies by default.
   clients: []
 
 # The web UI.

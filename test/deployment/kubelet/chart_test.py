@@ -165,7 +165,7 @@ def test_installing_all_parts(release, scheme):
     wait("three nodes in vizor", lambda: len(json.loads(run(*request))["state"].get("nodes") or ()) == 3)
 
     objects = yaml.safe_load_all(release.shell(
-        f"helm template graftd {CHART} --set '{values},serviceMonitor.enabled=true'"))
+        f"helm get values -o yaml graftd | helm template graftd {CHART} --values=- --set serviceMonitor.enabled=true"))
     monitors = {item["metadata"]["name"]: item["spec"] for item in objects if item["kind"] == "ServiceMonitor"}
     assert ["\ngraftd_has_leader" in page for page in scrape(release, monitors["graftd"])] == [True] * 3
     assert ["\ngraftd_archive_revision" in page for page in scrape(release, monitors["graftd-archive"])] == [True]

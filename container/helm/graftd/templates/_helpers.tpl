@@ -23,6 +23,19 @@
 {{ ternary "https" "http" .Values.tls.enabled }}
 {{- end }}
 
+{{/* The error for values that would open a store without TLS to every pod. */}}
+{{- define "graftd.refusal" -}}
+without TLS, every pod that can reach the members can read and write all data. Set tls.enabled=true (see docs/operations/helm.md), or set insecure and list the trusted pods in networkPolicy.clients. To trust the namespace {{ .Release.Namespace }}, save these values in a file, and pass it with --values:
+
+insecure: true
+networkPolicy:
+  enabled: true
+  clients:
+    - namespaceSelector:
+        matchLabels:
+          kubernetes.io/metadata.name: {{ quote .Release.Namespace }}
+{{- end }}
+
 {{/* The labels that select a component. The argument is (list $ COMPONENT). */}}
 {{- define "graftd.selector" -}}
 app.kubernetes.io/name: graftd
