@@ -4,7 +4,8 @@ A directive is an HTML comment on the line above a code block. It controls how s
   <!-- run: cluster -->               start the tutorial's three nodes and web UI first
   <!-- run: given SITUATION -->       first set up new machines with this trouble; see machines/situations.sh
   <!-- run: on MACHINE... -->         run the block on each of these machines in turn
-  <!-- run: server HOST:PORT/PATH --> the block keeps running; continue when that URL responds with 2xx
+  <!-- run: server HOST:PORT/PATH --> the block keeps running; continue when that URL responds with 2xx. Of servers
+                                      that wait for each other, the last has all URLs and the others none
   <!-- run: once HOST:PORT/PATH -->   like server, but stop the block with Ctrl-C before the next one
   <!-- run: eth0 -->                  create a network interface eth0 first
   <!-- run: needs PROGRAM -->         skip the block if PROGRAM is not installed

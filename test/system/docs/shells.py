@@ -155,19 +155,19 @@ class PageRunner:
         options = block.run_options()
         machine = options.get("on")
         process, output = self.start(block.text, is_server=True, machine=machine)
-        url = options.get("once") or options["server"]
-        url = url if url.startswith("https://") else "http://" + url
         deadline = time.monotonic() + BLOCK_TIMEOUT_S
-        while not (responds_on(machine, url) if machine else is_ready(url)):
-            if process.poll() is not None:
-                yield Finding(f"{where}: this server exited early with {process.returncode}; "
-                              f"output:{last_lines(output)}")
-                return
-            if time.monotonic() > deadline:
-                yield Finding(f"{where}: {url} did not respond within {BLOCK_TIMEOUT_S:.0f} s; "
-                              f"output:{last_lines(output)}")
-                return
-            time.sleep(0.02)
+        for address in (options.get("once") or options["server"]).split():
+            url = address if address.startswith("https://") else "http://" + address
+            while not (responds_on(machine, url) if machine else is_ready(url)):
+                if process.poll() is not None:
+                    yield Finding(f"{where}: this server exited early with {process.returncode}; "
+                                  f"output:{last_lines(output)}")
+                    return
+                if time.monotonic() > deadline:
+                    yield Finding(f"{where}: {url} did not respond within {BLOCK_TIMEOUT_S:.0f} s; "
+                                  f"output:{last_lines(output)}")
+                    return
+                time.sleep(0.02)
         if "once" in options:
             os.killpg(process.pid, signal.SIGINT)
             yield from self.wait_for_exit(process, output, where, (0, 130, -signal.SIGINT))
