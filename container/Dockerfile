@@ -46,7 +46,9 @@ RUN useradd --uid 10001 --home-dir /data --no-create-home --shell /bin/bash graf
     install -d -o graftd -g graftd /data
 WORKDIR /data
 VOLUME /data
-EXPOSE 11000 12000 8090 2379 2380
+# Only etcd's ports, as in etcd's image. The original demo starts nodes without TLS with `docker run -P`,
+# which publishes every exposed port on all of the host's addresses.
+EXPOSE 2379 2380
 STOPSIGNAL SIGTERM
 HEALTHCHECK --interval=2s --timeout=3s --start-period=20s --retries=5 CMD ["graftd-health"]
 

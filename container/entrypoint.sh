@@ -1,6 +1,6 @@
 #!/bin/sh
 # The entrypoint of every image. The first argument is the image's subcommand; the user's follow.
-#   docker run raft-demo -id node0 /data/node0     runs graftd node -id node0 /data/node0
+#   docker run raft-demo -insecure -id a /data/a   runs graftd node -insecure -id a /data/a
 #   docker run -it raft-client bash                runs a shell
 #   docker run raft-demo /raftnode -id node0 ...   the command line of the original demo
 #   docker run graftd-etcd etcd --name a ...       a command line for etcd's image
@@ -18,15 +18,75 @@ esac
 # string to turn that output off.
 [ "$subcommand" != node ] || export GRAFTD_EVENTS="${GRAFTD_EVENTS--}"
 
-arguments=$(printf '%s\n' "$@" true) # The last line is the value of a final switch.
-config=
+# Succeeds if $1 names a program to run in place of the image's subcommand.
+is_program() {
+  case $1 in
+    bash | sh | curl | ping | tc | ip | nft | graftd | etcd | etcdctl | etcdutl) ;;
+    /*) [ -f "$1" ] && [ -x "$1" ] ;;
+    *) return 1 ;;
+  esac
+}
 
-# setting FLAG: prints the value that a flag, or else an environment variable, or else the -config file
-# gives FLAG. Fails if none of them sets it.
-setting() {
-  printf '%s\n' "$arguments" | sed -En -e "/^--?$1\$/{n;p;q;}" -e "s/^--?$1=//p" | grep '' ||
-    printenv "GRAFTD_$(echo "$1" | tr a-z- A-Z_)" ||
-    { [ -f "$config" ] && sed -En "s/^[[:space:]-]*$1\s*=\s*\"?([^[:space:]\"]*).*/\1/p" "$config" | grep ''; }
+# server_of ARGUMENT...: prints "node" or "vizor" if the user's arguments start that server.
+server_of() {
+  if [ "${1:-}" = /raftnode ]; then
+    shift
+    set -- node "$@"
+  elif ! is_program "${1:-}"; then
+    set -- "$subcommand" "$@"
+  elif [ "${1##*/}" = graftd ]; then
+    shift
+  else
+    return 0
+  fi
+  for argument; do
+    case $argument in
+      --) break ;;
+      -h | -help | --help | -help-all | --help-all | -v | -V | -version | --version) return 0 ;;
+    esac
+  done
+  case "${1:-} ${2:-}" in
+    'node check' | 'node help') ;;
+    'node '* | 'vizor ' | 'vizor -'* | 'vizor serve' | 'vizor replay') echo "$1" ;;
+  esac
+}
+
+# The next three functions print the settings from one source, as lines of NAME=VALUE.
+flag_settings() {
+  while [ $# -gt 0 ] && [ "$1" != -- ]; do
+    case $1 in
+      -*=*) printf '%s\n' "$1" ;;
+      -insecure | --insecure | -*auto-tls) printf '%s=true\n' "$1" ;;
+      -*) printf '%s=%s\n' "$1" "${2:-}" ;;
+    esac
+    shift
+  done | sed 's/^--\?//'
+}
+
+# As for graftd, an empty variable is unset.
+variable_settings() {
+  env | sed -En '/^GRAFTD_\w+=./{ s/^GRAFTD_(\w+)/\L\1/; :dash; s/^([^=]*)_/\1-/; t dash; p; }'
+}
+
+# A line may have a byte order mark, either kind of quotes, a comment and a carriage return.
+file_settings() {
+  LC_ALL=C sed -En "s/^(\xef\xbb\xbf)?[[:space:]-]*([a-z-]+)\s*=\s*[\"']?([^[:space:]\"'#]*).*/\2=\3/p" "$1"
+}
+
+# setting FLAG: prints the value of FLAG from the first source that sets it. Fails if none does.
+setting() { printf '%s\n' "$settings" | sed -n "/^$1=/{s///p;q;}" | grep -a ''; }
+has_value() { [ -n "$(setting "$1")" ]; }
+is_true() { setting "$1" | grep -Eiqx "[\"']?(1|true|yes|on)[\"']?\s*"; }
+
+# Succeeds if any TLS flag is set, even one that does not enable TLS.
+has_tls_setting() {
+  printf '%s\n' "$settings" | grep -Eq '^[a-z-]*(cert|tls|cipher|(key|ca|crl)-file)|^peer-skip-'
+}
+
+# Succeeds if the server uses TLS on a port. vizor's -cert and -cacert only apply to its requests.
+serves_tls() {
+  has_value certs || { [ "$server" = node ] &&
+    { has_value cert-file || has_value peer-cert-file || is_true auto-tls || is_true peer-auto-tls; }; }
 }
 
 # Bypasses /etc/hosts, which peers do not share.
@@ -55,15 +115,16 @@ find_own_name() {
 
 # A container's IP address can change with every start, so a name becomes the default of -raddr.
 advertise_name() {
-  [ -z "$(setting raddr)" ] || return 0
+  ! has_value raddr || return 0
   # On the host's network, systemd-resolved answers for names that no other machine knows.
   ! grep -qs '^nameserver 127.0.0.53' /etc/resolv.conf || return 0
+  # Otherwise the node stays on loopback.
+  is_true insecure || has_value certs || { has_value cert-file && has_value peer-trusted-ca-file; } || return 0
   certificates=$(
     setting certs | sed 's|.$|&/tls.crt|'
     setting cert-file || true
     setting peer-cert-file || true
   )
-  case $certificates$(setting insecure) in '' | false | 0) return ;; esac # The node stays on loopback.
   listen=$(setting listen-peer | cut -d , -f 1)
   case ${listen:=:12000} in
     :[1-9]* | 0.0.0.0:[1-9]* | '[::]:'[1-9]*)
@@ -72,31 +133,34 @@ advertise_name() {
   esac
 }
 
-# Without -certs or -insecure a server listens on loopback only, which is useless in a container, so
-# -insecure becomes the default. That does not apply to shells and scripts: if they pass -certs, an
-# inherited -insecure would admit clients without a certificate.
-case "$subcommand ${1:-}" in
-  'node -'* | 'node ' | 'vizor -'* | 'vizor ' | 'vizor replay' | *' /raftnode') is_server=true ;;
-  *' graftd') case ${2:-} in node | vizor) is_server=true ;; *) is_server=false ;; esac ;;
-  'node /'*) if [ -f "$1" ]; then is_server=false; else is_server=true; fi ;;
-  *) is_server=false ;;
-esac
-config=$(setting config) || true
-# A -config that is a pipe can be read only once, so it gets no defaults.
-[ -z "$config" ] || [ -f "$config" ] || is_server=false
-if $is_server && [ -z "$(setting certs)" ] && ! setting insecure >/dev/null; then
-  export GRAFTD_INSECURE=true
-  echo "graftd: without -certs this image runs with -insecure: it trusts every" \
-    "client on the container's network, and anyone who can reach a published port" >&2
-fi
-case "$subcommand ${1:-} ${2:-}" in
-  'node '[-/\ ]* | *' /raftnode '* | *' graftd node') ! $is_server || advertise_name ;;
-esac
+# prepare_server ARGUMENT...: sets the defaults of a node, and exits if a server has neither TLS nor
+# -insecure. Such a server would listen on loopback only, which is useless in a container.
+prepare_server() {
+  settings=$(flag_settings "$@" && variable_settings)
+  if [ "$server" = node ] && has_value config; then
+    config=$(setting config)
+    # A pipe can be read only once, and graftd reports a file that cannot be read.
+    { [ -f "$config" ] && [ -r "$config" ]; } || return 0
+    settings=$(printf '%s\n' "$settings" && file_settings "$config")
+  fi
+  if [ "${1:-}" = /raftnode ] && ! has_tls_setting && ! setting insecure >/dev/null; then
+    export GRAFTD_INSECURE=true
+    settings=$(printf 'insecure=true\n%s' "$settings")
+    echo "graftd node: /raftnode runs with -insecure: it trusts every client on the container's" \
+      "network, and anyone who can reach a published port" >&2
+  fi
+  if ! serves_tls && ! is_true insecure; then
+    echo "graftd $server: other containers can reach this one only with TLS or -insecure; add -certs DIR" \
+      "(see graftd cert new), or add -insecure if you trust the container's network and anyone who can" \
+      "reach a published port" >&2
+    exit 2
+  fi
+  [ "$server" != node ] || advertise_name
+}
 
-case "${1:-}" in
-  bash | sh | curl | ping | tc | ip | nft | graftd | etcd | etcdctl | etcdutl) exec "$@" ;;
-  /*) [ ! -f "$1" ] || [ ! -x "$1" ] || exec "$@" ;;
-esac
+server=$(server_of "$@")
+[ -z "$server" ] || prepare_server "$@"
+! is_program "${1:-}" || exec "$@"
 [ "$subcommand" != etcd ] || exec etcd "$@"
 
 # A published port does not reach loopback. The arguments after "--" belong to the user's program.

@@ -17,7 +17,7 @@ setting() {
   file=$(flag_value config)
   file=${file:-${GRAFTD_CONFIG:-}}
   if [ -z "$value" ] && [ -r "$file" ]; then
-    value=$(sed -n "s/^[ -]*$1 *= *\"\{0,1\}\([^ \"]*\).*/\1/p" "$file")
+    value=$(LC_ALL=C sed -En "s/^(\xef\xbb\xbf)?[[:space:]-]*$1\s*=\s*[\"']?([^[:space:]\"'#]*).*/\2/p" "$file")
   fi
   printf '%s' "$value"
 }

@@ -161,7 +161,7 @@ class ContainerImage(unittest.TestCase):
             node = cluster.nodes[0]
             os.mkdir(node.directory)
             entrypoint = os.path.join(REPOSITORY, "container", "entrypoint.sh")
-            arguments = node.command()[1:]
+            arguments = [*node.command()[1:], "-insecure"]
             node.command = lambda *_: ["env", f"PATH={cluster.directory}:{os.environ['PATH']}",
                                        "sh", entrypoint, *arguments]
             node.start()

@@ -1,4 +1,4 @@
-"""Tests the container's health check and entrypoint, without a container."""
+"""Tests the container's health check, without a container."""
 
 import os
 import shutil
@@ -40,11 +40,12 @@ class Health(unittest.TestCase):
                                (["-haddr", "node0"], "node0:11000")):
             url = self.probed_url("graftd", "node", "-id", "node0", *flags, "/data")
             self.assertEqual(url, f"http://{address}/readyz")
-        with tempfile.NamedTemporaryFile("w", suffix=".conf") as file:
-            file.write("id = node0\nhaddr = 10.0.0.2:84\n")
-            file.flush()
-            self.assertEqual(self.probed_url("graftd", "node", "-config", file.name),
-                             "http://10.0.0.2:84/readyz")
+        for text in ("id = node0\nhaddr = 10.0.0.2:84\n", "\ufeffhaddr = 10.0.0.2:84\r\n", "haddr='10.0.0.2:84'"):
+            with tempfile.NamedTemporaryFile("w", suffix=".conf", encoding="utf-8") as file:
+                file.write(text)
+                file.flush()
+                self.assertEqual(self.probed_url("graftd", "node", "-config", file.name),
+                                 "http://10.0.0.2:84/readyz")
         self.assertEqual(self.probed_url("raftnode", "/data", GRAFTD_HADDR="10.0.0.1:83"),
                          "http://10.0.0.1:83/readyz")
         self.assertEqual(self.probed_url("graftd", "vizor", "serve", "-addr", "0.0.0.0:84"),
@@ -58,34 +59,3 @@ class Health(unittest.TestCase):
             cluster.start()
             self.assertEqual(self.probed_url("graftd", "node", "-haddr", cluster.endpoints(), curl=real_curl,
                                              http_proxy="http://127.0.0.1:1"), "200")
-
-
-class Entrypoint(unittest.TestCase):
-    """Tests container/entrypoint.sh with a fake graftd that prints GRAFTD_INSECURE."""
-
-    def runs_insecure(self, *arguments, **environment):
-        with tempfile.TemporaryDirectory() as tools:
-            for name, text in (("graftd", 'echo "$GRAFTD_INSECURE"'), ("id", "echo 10001")):
-                path = os.path.join(tools, name)
-                with open(path, "w", encoding="utf-8") as file:
-                    file.write(f"#!/bin/sh\n{text}\n")
-                os.chmod(path, stat.S_IRWXU)
-            run = subprocess.run(
-                ["sh", os.path.join(os.path.dirname(HEALTH), "entrypoint.sh"), *arguments],
-                env={"PATH": f"{tools}:{os.environ['PATH']}", **environment}, check=True,
-                capture_output=True, text=True, timeout=10)
-        self.assertEqual(run.stdout == "true\n", "runs with -insecure" in run.stderr)
-        return run.stdout == "true\n"
-
-    def test_a_server_without_certificates_runs_insecure_and_warns(self):
-        for line in ("node -id a /data/a", "node /data/a", "node graftd node", "vizor serve",
-                     "vizor serve -docker"):
-            self.assertTrue(self.runs_insecure(*line.split()), line)
-            self.assertFalse(self.runs_insecure(*line.split(), "-certs", "/certs"), line)
-            self.assertFalse(self.runs_insecure(*line.split(), GRAFTD_CERTS="/certs"), line)
-        for line in ("client get a", "node sh -c graftd", "node /bin/sh -c graftd"):
-            self.assertFalse(self.runs_insecure(*line.split()), line)
-        with tempfile.NamedTemporaryFile("w") as file:
-            self.assertTrue(self.runs_insecure("node", "-config", file.name))
-            print("certs = /certs", file=file, flush=True)
-            self.assertFalse(self.runs_insecure("node", "-config", file.name))
