@@ -29,19 +29,19 @@ services:
     <<: *node
     container_name: node0
     hostname: node0
-    command: [-id, node0, -raddr, 'node0:12000', /data/node0]
+    command: [-id, node0, -raddr, 'node0:12000', -peers, 'node0,node1,node2', /data/node0]
     volumes: ['node0:/data']
   node1:
     <<: *node
     container_name: node1
     hostname: node1
-    command: [-id, node1, -raddr, 'node1:12000', -join, 'node0:11000,node2:11000', /data/node1]
+    command: [-id, node1, -raddr, 'node1:12000', -peers, 'node0,node1,node2', /data/node1]
     volumes: ['node1:/data']
   node2:
     <<: *node
     container_name: node2
     hostname: node2
-    command: [-id, node2, -raddr, 'node2:12000', -join, 'node0:11000,node1:11000', /data/node2]
+    command: [-id, node2, -raddr, 'node2:12000', -peers, 'node0,node1,node2', /data/node2]
     volumes: ['node2:/data']
 
   # Access to the Docker socket is equivalent to root on the host, even if it is mounted read-only. To
@@ -78,8 +78,9 @@ services:
       LOGGING_OUTPUT: logstash
       LOGSTASH_HOST: logstash
       LOGSTASH_PORT: '5044'
-      # log-pilot defaults to version 1.23 of the Docker API, which Docker 25 and later reject.
-      DOCKER_API_VERSION: '1.44'
+      # log-pilot does not negotiate, and its default, 1.23, is too old for Docker 25. 1.41 is the version
+      # of Docker 20.10. Docker 29.0 to 29.2 reject it, and need DOCKER_API_VERSION=1.44 in your shell.
+      DOCKER_API_VERSION: '${DOCKER_API_VERSION:-1.41}'
     cap_add: [SYS_ADMIN]
     volumes: ['/var/run/docker.sock:/var/run/docker.sock', '/:/host:ro', '/etc/localtime:/etc/localtime:ro']
     # Logstash is healthy once it listens on 5044. After a failed connection, batches arrive out of order.

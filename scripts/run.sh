@@ -32,6 +32,21 @@ for image in raft-demo raft-client vizor; do
   image_exists "$image" || { echo "run: image $image not found; run scripts/build.sh" >&2 && exit 1; }
 done
 
+# The daemon resolves the source of a mount. Docker Desktop and a remote daemon have their socket at the
+# usual path, whatever address the client uses. A rootless daemon has only the socket of its user.
+socket=/var/run/docker.sock
+if run_docker info -f '{{.SecurityOptions}}' 2>/dev/null | grep -q name=rootless; then
+  address=${DOCKER_HOST:-$(run_docker context inspect -f '{{.Endpoints.docker.Host}}')}
+  socket=${address#unix://}
+  if [ "$socket" = "$address" ]; then
+    echo "run: the socket of the rootless Docker at $address is unknown; run this script on its machine," \
+      "with DOCKER_HOST=unix://\$XDG_RUNTIME_DIR/docker.sock" >&2
+    exit 1
+  fi
+fi
+# Unlike -v, --mount fails if the socket does not exist, instead of creating a directory.
+socket_mount=type=bind,source=$socket,target=/var/run/docker.sock
+
 # Docker chooses a subnet that the host does not use.
 run_docker network inspect "$network" >/dev/null 2>&1 || run_docker network create "$network" >/dev/null
 
@@ -72,24 +87,21 @@ if $logstash; then
   wait_for_logstash
   # log-pilot defaults to version 1.23 of the Docker API, which Docker 25 and later reject.
   version=$(run_docker version -f '{{.Server.APIVersion}}')
-  start log-pilot --cap-add SYS_ADMIN -v /var/run/docker.sock:/var/run/docker.sock -v /:/host:ro \
+  start log-pilot --cap-add SYS_ADMIN --mount "$socket_mount" -v /:/host:ro \
     -v /etc/localtime:/etc/localtime:ro -e LOGGING_OUTPUT=logstash -e LOGSTASH_HOST=logstash \
     -e LOGSTASH_PORT=5044 -e "DOCKER_API_VERSION=$version" "$log_pilot_image"
 else
-  # The daemon resolves this path, so it is correct even if DOCKER_HOST names another socket.
-  start vizor -p "127.0.0.1:$port:8090" -v /var/run/docker.sock:/var/run/docker.sock:ro vizor -insecure -docker
+  start vizor -p "127.0.0.1:$port:8090" --mount "$socket_mount,readonly" vizor -insecure -docker
 fi
 
 if $nodes; then
   pids=()
   for n in 0 1 2; do
-    flags=(-insecure -chaos -trace auto -id "node$n")
-    [ "$n" = 0 ] || flags+=(-join node0:11000)
     start "node$n" --cap-add=NET_ADMIN -p 127.0.0.1::11000 --label aliyun.logs.catalina=stdout \
-      raft-demo "${flags[@]}" "/data/node$n" &
+      raft-demo -insecure -chaos -trace auto -id "node$n" -peers node0,node1,node2 "/data/node$n" &
     pids+=($!)
   done
-  # The nodes start concurrently; node1 and node2 retry joining until node0 is up.
+  # The nodes start concurrently, and form the cluster once all three run.
   for pid in "${pids[@]}"; do wait "$pid"; done
 fi
 echo "No TLS or authentication (-insecure): open to this host and the containers in $network."

@@ -83,7 +83,7 @@ class TestSteps:
         status = self.status()
         return status["state"] if status else {}
 
-    def start_node(self, number, *join, program=(), data="/data"):
+    def start_node(self, number, *join, program=("-insecure",), data="/data"):
         # Use -i and -t as the documentation does, and -d because the test has no terminal.
         name = f"node{number}"
         self.daemon.docker("run", "-dit", "--rm", "-P", *NODE_FLAGS, "--name", name, "-h", name,
@@ -123,6 +123,7 @@ class TestSteps:
             config = {**image["Config"], "Entrypoint": None, "Image": None, "Hostname": None}
             assert config == {**images[0]["Config"], "Entrypoint": None, "Image": None,
                               "Hostname": None}, (config, images[0]["Config"])
+        assert sorted(images[0]["Config"]["ExposedPorts"]) == ["2379/tcp", "2380/tcp"]
         assert len({tuple(image["Config"]["Entrypoint"]) for image in images}) == len(images)
         for words in ("graftd-etcd etcdutl", "--entrypoint=/usr/local/bin/etcdutl graftd-etcd"):
             usage = self.daemon.docker("run", "--rm", *words.split(), "snapshot", "restore", "--help")
@@ -143,6 +144,10 @@ class TestSteps:
         # The README recommends this form for a host without netem.
         self.daemon.docker("exec", "node0", "graftd", "chaos", "delay", "10s", "-for", "30s", "-on", "node0")
         self.daemon.docker("exec", "node0", "graftd", "chaos", "clear", "-on", "node0")
+        self.client("put", "user", "kj")
+        self.daemon.docker("rm", "-f", "node0")
+        self.daemon.script("run.sh", "--nodes")
+        assert self.client("-timeout=30s", "get", "user", nodes=["node0"]) == "kj"  # and not an empty store
         self.daemon.script("stop.sh")
         assert not self.daemon.docker("ps", "-aq").strip()
 
@@ -162,6 +167,8 @@ class TestSteps:
         response = self.daemon.docker("run", "--rm", "--net", "mynet", "raft-client", "curl", "-fsS",
                                       "http://node2:11000/key/user")
         assert response == '{"user":"kj"}', response
+        published = {line.split()[0] for line in self.daemon.docker("port", "node2").splitlines()}
+        assert published == {"2379/tcp", "2380/tcp"}, published
         assert [self.trace_level(node) for node in ("node1", "node2")] == ["core", "full"]
         wait_until("the write in the trace of /raftnode", lambda: any(
             '"log.append"' in line and '"kj"' in line for line in self.daemon.docker("logs", "node2").splitlines()))
@@ -274,7 +281,8 @@ class TestSteps:
     def recreate_nodes(self, subnet, *flags):
         """Replaces the three containers with new ones at 192.168.`subnet`.x, which have the same volumes."""
         self.daemon.docker("rm", "-f", "node0", "node1", "node2", check=False)
-        for number, image in enumerate(("-h node0 raft-demo", "raft-demo", "-h node2 raft-demo /raftnode")):
+        for number, image in enumerate(("-h node0 raft-demo -insecure", "-e GRAFTD_INSECURE=true raft-demo",
+                                        "-h node2 raft-demo /raftnode")):
             name = f"node{number}"
             self.daemon.docker("run", "-d", *NODE_FLAGS, f"--name={name}", f"--ip=192.168.{subnet}.{number + 1}",
                                f"--volume={name}:/data", *image.split(), f"-id=member{number}", *flags,
@@ -315,18 +323,19 @@ class TestSteps:
                            "echo 'raddr = 192.168.3.1:7' >raddr.conf; echo 'certs = \"by-ip/a\"' >certs.conf")
         network = "--net=mynet --ip=192.168.3.1"
         for docker_flags, flags, expected in (
-                (network, "", "box:12000"),
-                (network + " --network-alias=a", "", "a:12000"),
-                (network + " -h host --network-alias=host", "", "host:12000"),
-                (network + " -h vizor", "", "box:12000"),
-                (network, "-listen-peer 0.0.0.0:7", "box:7"),
-                (network, "-listen-peer=192.168.3.1:7", "192.168.3.1:7"),
-                (network, "-config raddr.conf", "192.168.3.1:7"),
-                (network + " -e GRAFTD_RADDR=:7", "", "192.168.3.1:7"),
+                (network, "-insecure", "box:12000"),
+                (network + " --network-alias=a", "-insecure", "a:12000"),
+                (network + " -h host --network-alias=host", "-insecure", "host:12000"),
+                (network + " -h vizor", "-insecure", "box:12000"),
+                (network, "-insecure -listen-peer 0.0.0.0:7", "box:7"),
+                (network, "-insecure -listen-peer=192.168.3.1:7", "192.168.3.1:7"),
+                (network, "-insecure -config raddr.conf", "192.168.3.1:7"),
+                (network + " -e GRAFTD_RADDR=:7", "-insecure", "192.168.3.1:7"),
                 (network, "-certs by-name/a", "box:12000"),
                 (network, "-config=certs.conf", "192.168.3.1:12000"),
-                (network, "-insecure=false", "127.0.0.1:12000"),
-                ("-h box", "", r"172\.[\d.]+:12000")):  # The default network has no DNS.
+                (network, "-cert-file by-name/a/tls.crt -key-file by-name/a/tls.key -trusted-ca-file by-name/a/ca.crt",
+                 "127.0.0.1:12000"),
+                ("-h box", "-insecure", r"172\.[\d.]+:12000")):  # The default network has no DNS.
             self.daemon.docker("run", "-d", "--name=box", "--volume=files:/data", *docker_flags.split(), "raft-demo",
                                "-id=a", *flags.split(), "/tmp/a")
             found = wait_until("the node's start", lambda: re.search(
@@ -407,6 +416,15 @@ class TestSteps:
             self.daemon.docker("exec", "-u", "graftd", "node0", "graftd", "chaos", "kill", "node0")
         self.daemon.script("stop.sh")
         assert sorted(self.daemon.docker("ps", "-a", "--format", "{{.Names}}").split()) == ["logstash", "other"]
+
+    def test_19_a_server_without_tls_or_insecure_leaves_its_data_alone(self, tmp_path):
+        for words in ("raft-demo -id a /data", "raft-client graftd node -id a /data", "vizor -store /data",
+                      "raft-demo /usr/local/bin/graftd node -id a /data",
+                      "raft-demo /raftnode -id a -tls-min-version TLS1.3 /data"):
+            with pytest.raises(Failed, match=r": 2\n.*add -certs DIR.* or add -insecure"):
+                self.daemon.docker("run", "--rm", f"--volume={tmp_path}:/data", *words.split())
+            assert tmp_path.stat().st_uid == 0 and not os.listdir(tmp_path), words
+        assert "ok" in self.daemon.docker("run", "--rm", "raft-demo", "check", "-id", "a", "/data/a")
 
     def event_count(self):
         """Returns the number of events that vizor has recorded."""
