@@ -13,6 +13,7 @@
 #include <boost/json/value.hpp>
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <array>
 #include <optional>
 #include <stdexcept>
@@ -283,13 +284,31 @@ http::Response render_precondition_failed(const kv::TxnResponse& txn) {
   return response;
 }
 
+// Returns what net::count_json_values() would return for the text of `value`.
+std::size_t count_parsed_values(const json::value& value) {
+  std::size_t count = 0;
+  if (const json::object* object = value.if_object()) {
+    count = std::max<std::size_t>(object->size(), 1);
+    for (const auto& field : *object) {
+      count += count_parsed_values(field.value());
+    }
+  } else if (const json::array* array = value.if_array()) {
+    count = std::max<std::size_t>(array->size(), 1);
+    for (const json::value& item : *array) {
+      count += count_parsed_values(item);
+    }
+  }
+  return count;
+}
+
 }  // namespace
 
 std::string format_etag(Revision revision) { return fmt::format("\"{}\"", revision.value); }
 
 ParseResult parse_txn_request(const RouteRequest& input) {
   const std::size_t values_max = input.limits.json_values_max();
-  if (net::count_json_values(input.http_request.body, values_max) > values_max) {
+  const std::size_t values = net::count_json_values(input.http_request.body, values_max);
+  if (values > values_max) {
     return http::bad_request(
         fmt::format("the transaction is too large: the limit is {} comparisons and operations; "
                     "nothing was written",
@@ -303,6 +322,10 @@ ParseResult parse_txn_request(const RouteRequest& input) {
     }
     return http::bad_request("the body is not valid JSON; example transaction: " +
                              std::string(txn_example));
+  }
+  // The parser keeps only the last of two fields with one name, which could drop a condition.
+  if (count_parsed_values(body) != values) {
+    return http::bad_request("a field appears twice in one object; nothing was written");
   }
   try {
     TxnFieldReader fields(std::move(body), "a transaction", input.limits);

@@ -50,6 +50,8 @@ TEST_CASE("an invalid transaction is rejected with a message that names the prob
            {"{", "not valid JSON"},
            {"[]", "a transaction must be an object"},
            {R"({"when":[]})", "\"when\" is not a valid field"},
+           {R"({"if":[{"key":"a","version":1}],"if":[]})", "a field appears twice"},
+           {R"({"if":[{"key":"a","key":"b","version":1}]})", "a field appears twice"},
            {R"({"if":{}})", "\"if\" must be an array"},
            {R"({"if":[{"key":"a"}]})", "a condition must compare"},
            {R"({"if":[{"version":1}]})", "a condition needs"},
