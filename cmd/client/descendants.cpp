@@ -50,7 +50,17 @@ bool has_child_processes() {
   return ::waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT) == 0;
 }
 
+// kill() would hit another process if /proc belongs to an outer PID namespace. The glibc 2.36
+// header that declares pidfd_send_signal() cannot be used from C++.
+bool signal_process(const std::string& directory, int signal) {
+  const store::FileDescriptor process(
+      ::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  return process && ::syscall(SYS_pidfd_send_signal, process.get(), signal, nullptr, 0) == 0;
+}
+
 }  // namespace
+
+bool can_signal_descendants() { return signal_process("/proc/self", 0); }
 
 std::vector<pid_t> find_descendants(std::span<const pid_t> spared) {
   const std::optional<Parentage> self = read_parentage("/proc/self");
@@ -78,11 +88,7 @@ std::vector<pid_t> find_descendants(std::span<const pid_t> spared) {
 std::size_t signal_descendants(int signal, std::span<const pid_t> spared) {
   std::size_t count = 0;
   for (const pid_t pid : find_descendants(spared)) {
-    // kill() would hit another process if /proc belongs to an outer PID namespace. The glibc 2.36
-    // header that declares pidfd_send_signal() cannot be used from C++.
-    const store::FileDescriptor process(
-        ::open(fmt::format("/proc/{}", pid).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-    if (process && ::syscall(SYS_pidfd_send_signal, process.get(), signal, nullptr, 0) == 0) {
+    if (signal_process(fmt::format("/proc/{}", pid), signal)) {
       ++count;
     }
   }

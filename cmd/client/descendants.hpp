@@ -11,6 +11,10 @@
 
 namespace graftd::client {
 
+// Returns false and sets errno if the functions below would miss every process, because /proc is
+// not mounted, or the kernel or a seccomp filter lacks pidfd_send_signal().
+bool can_signal_descendants();
+
 // Returns the descendants, including zombies, with each parent before its children. Leaves out the
 // processes in `spared` and their descendants. May miss a process that starts during the call, but
 // then returns one of its ancestors. The IDs are those of the PID namespace that /proc shows.

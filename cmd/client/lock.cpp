@@ -393,8 +393,7 @@ int run_lock(Context& context) {
   const std::optional<int> exit_code = run_with_lock(context, /*retry_forever=*/false);
   if (!exit_code) {
     context.streams.err << "graftd client: lost " << context.operands.front()
-                        << ": its lease could not be renewed, so the program was terminated before "
-                           "another client could acquire the lock\n";
+                        << ": its lease could not be renewed, so the program was terminated\n";
   }
   return exit_code.value_or(exit_failure);
 }

@@ -29,8 +29,8 @@ namespace {
 
 SupervisedProcess::SupervisedProcess(const cli::SpawnOptions& program, SignalDeadlines deadlines)
     : bystanders_(find_descendants()) {
-  if (::access("/proc/self/stat", R_OK) != 0) {
-    throw_watchdog_error(errno, "reading /proc, where its descendants are found,");
+  if (!can_signal_descendants()) {
+    throw_watchdog_error(errno, "a trial of /proc and pidfd_send_signal, which would end it,");
   }
   std::array<int, 2> sockets{};
   if (::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, sockets.data()) != 0) {

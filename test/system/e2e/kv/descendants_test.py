@@ -9,7 +9,7 @@ import subprocess
 
 import pytest
 
-from harness import Cluster, Process, clean_environment, graftd, wait_until
+from harness import Cluster, Process, clean_environment, graftd, require_program, wait_until
 
 TTL_S = 4
 # Each worker writes its PID to the file of its name when it is ready.
@@ -160,6 +160,14 @@ def test_a_descendant_that_may_not_be_signaled_does_not_keep_the_lock(job):
     assert job.client.terminate() == 128 + signal.SIGTERM
     assert job.is_idle()
     assert state(foreign) == "S"
+
+
+@pytest.mark.parametrize("launcher", ["lock", "elect", "watch"])
+def test_no_program_runs_where_it_could_not_be_ended(job, launcher):
+    job.start(launcher, "echo >ran", wrapper=[require_program("strace"), "-f", "-o", os.devnull,
+                                              "-e", "inject=pidfd_send_signal:error=ENOSYS"])
+    assert job.client.wait_exit() != 0
+    assert "the program did not run" in job.client.log() and not job.text("ran")
 
 
 def test_a_killed_watchdog_ends_the_descendants_and_no_other_child_of_the_client(job):
