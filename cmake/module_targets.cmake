@@ -15,7 +15,6 @@ set(external_graftd_net_http2 graftd_nghttp2)
 set(external_graftd_net_grpc ZLIB::ZLIB)
 set(external_graftd_net_etcd graftd_messages)
 set(external_graftd_net_etcdclient graftd_messages)
-set(external_graftd_cmd_vizor ZLIB::ZLIB)
 set(external_graftd_cmd_etcd ${YAML_CPP_LIBRARY})
 set(external_graftd_cmd_help graftd_openssl graftd_sqlite3 ZLIB::ZLIB protobuf::libprotobuf
                              graftd_nghttp2 ${SHARED_crypt} ${YAML_CPP_LIBRARY} ${CMAKE_DL_LIBS})

@@ -2,33 +2,35 @@
 
 #include "cmd/cli/parsing/flag_values.hpp"
 #include "cmd/cli/system/cgroup.hpp"
-#include "cmd/cli/system/system_info.hpp"
 #include "net/encoding/text.hpp"
+#include "viz/gzip.hpp"
 
 #include <fmt/format.h>
-#include <zlib.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <fstream>
 #include <functional>
+#include <iostream>
 #include <limits>
-#include <memory>
+#include <optional>
 #include <stdexcept>
 #include <system_error>
-#include <unistd.h>
 
 namespace graftd::vizor {
 namespace {
 
 // The largest body that vizor ingests, so no event is longer.
 constexpr std::size_t recording_line_bytes_max = std::size_t{64} << 20;
-constexpr unsigned recording_block_bytes = 256 << 10;
-constexpr const char* recording_advice = "a recording is the output of `graftd node -events FILE`";
+constexpr std::size_t recording_block_bytes = 256 << 10;
+// For the program's code, and for what is allocated between two checks of the memory.
+constexpr std::uint64_t memory_margin_bytes = 8 << 20;
+constexpr const char* recording_advice =
+    "a recording is the output of `graftd node -events FILE`, with or without gzip";
 
-// Returns a size from /proc/meminfo, such as "SwapFree:".
-std::optional<std::uint64_t> read_meminfo(std::string_view field) {
-  std::ifstream file("/proc/meminfo");
+// Returns the size after `field`, such as "SwapFree:", in a file of /proc.
+std::optional<std::uint64_t> read_proc_size(const char* path, std::string_view field) {
+  std::ifstream file(path);
   std::uint64_t kib = 0;
   for (std::string word; file >> word;) {
     if (word == field && file >> kib) {
@@ -42,11 +44,15 @@ std::optional<std::uint64_t> read_meminfo(std::string_view field) {
 // Beyond that, no allocation would fail, but the kernel would kill the process without a message.
 std::function<void()> make_memory_guard(std::string names) {
   constexpr std::uint64_t unknown = std::numeric_limits<std::int64_t>::max();
-  const std::uint64_t limit = std::min(cli::read_cgroup_memory_limit().value_or(unknown),
-                                       read_meminfo("MemAvailable:").value_or(unknown)) +
-                              read_meminfo("SwapFree:").value_or(0);
+  const std::uint64_t limit =
+      std::min(cli::read_cgroup_memory_limit().value_or(unknown),
+               read_proc_size("/proc/meminfo", "MemAvailable:").value_or(unknown)) +
+      std::min(cli::read_cgroup_swap_limit().value_or(unknown),
+               read_proc_size("/proc/meminfo", "SwapFree:").value_or(0));
   return [limit, names = std::move(names)] {
-    if (static_cast<std::uint64_t>(cli::resident_bytes()) > limit - limit / 32) {
+    const std::uint64_t used = read_proc_size("/proc/self/status", "RssAnon:").value_or(0) +
+                               read_proc_size("/proc/self/status", "VmSwap:").value_or(0);
+    if (used + memory_margin_bytes + limit / 32 > limit) {
       throw std::runtime_error(
           fmt::format("the recording in {} does not fit in the {} of memory that this process can "
                       "use; give it more memory, or use a part of the recording",
@@ -56,51 +62,57 @@ std::function<void()> make_memory_guard(std::string names) {
   };
 }
 
-// Appends the next block of `file` to `buffer`, and returns its size, which is 0 at the end.
-std::size_t append_block(gzFile file, const std::string& name, std::string& buffer) {
-  const std::size_t kept = buffer.size();
-  buffer.resize(kept + recording_block_bytes);
-  const int size = gzread(file, &buffer[kept], recording_block_bytes);
-  int error = Z_OK;
-  gzerror(file, &error);
-  if (error != Z_OK) {
-    throw std::runtime_error(fmt::format("cannot read {}: {}",
-                                         name,
-                                         error == Z_ERRNO
-                                             ? std::generic_category().message(errno)
-                                             : "its gzip data is damaged or incomplete"));
+// Passes the contents of a file to `on_block`, unpacked if it is compressed. zlib's gzread() would
+// silently skip plain text that follows compressed data, as after `cat a.gz b`.
+void read_blocks(std::istream& in, const std::string& name, const viz::Inflater::Sink& on_block) {
+  std::string block(recording_block_bytes, '\0');
+  const auto next = [&] {
+    in.read(block.data(), std::ssize(block));
+    if (in.bad() || (in.fail() && !in.eof())) {
+      throw std::runtime_error(
+          fmt::format("cannot read {}: {}", name, std::generic_category().message(errno)));
+    }
+    return std::string_view(block).substr(0, static_cast<std::size_t>(in.gcount()));
+  };
+  std::string_view bytes = next();
+  if (!viz::looks_like_gzip(bytes)) {
+    for (; !bytes.empty(); bytes = next()) {
+      on_block(bytes);
+    }
+    return;
   }
-  buffer.resize(kept + static_cast<std::size_t>(size));
-  return static_cast<std::size_t>(size);
+  viz::Inflater inflater;
+  while (!bytes.empty() && inflater.write(bytes, on_block)) {
+    bytes = next();
+  }
+  if (!bytes.empty() || !inflater.at_end()) {
+    throw std::runtime_error(fmt::format(
+        "cannot read {}: its gzip data is damaged, incomplete, or followed by other data", name));
+  }
 }
 
-// zlib passes a file through if it is not compressed.
-viz::check::FileStats add_file(const std::string& path,
+viz::check::FileStats add_file(std::istream& in,
                                const std::string& name,
                                viz::check::Recording& recording) {
-  const std::unique_ptr<gzFile_s, decltype(&gzclose)> file(
-      path == "-" ? gzdopen(::dup(STDIN_FILENO), "rb") : gzopen(path.c_str(), "rb"), gzclose);
-  if (!file) {
-    throw std::runtime_error(
-        fmt::format("cannot read {}: {}", name, std::generic_category().message(errno)));
-  }
   viz::check::FileStats stats;
   std::string buffer;  // Between two blocks, it has the beginning of one line.
-  while (const std::size_t size = append_block(file.get(), name, buffer)) {
-    const std::size_t first_end = std::min(buffer.find('\n', buffer.size() - size), buffer.size());
-    if (first_end > recording_line_bytes_max) {
+  read_blocks(in, name, [&](std::string_view block) {
+    if (buffer.size() + std::min(block.find('\n'), block.size()) > recording_line_bytes_max) {
       throw std::runtime_error(fmt::format("line {} of {} exceeds {} MiB; {}",
                                            stats.lines + 1,
                                            name,
                                            recording_line_bytes_max >> 20,
                                            recording_advice));
     }
-    if (first_end < buffer.size()) {
-      const std::size_t whole_lines = buffer.rfind('\n') + 1;
-      recording.add_lines(std::string_view(buffer).substr(0, whole_lines), stats);
-      buffer.erase(0, whole_lines);
+    if (block.contains('\n')) {
+      const std::size_t end = block.rfind('\n') + 1;
+      recording.add_lines(buffer.append(block, 0, end), stats);
+      buffer.clear();
+      block.remove_prefix(end);
     }
-  }
+    buffer += block;
+    return true;
+  });
   recording.add_lines(buffer, stats);
   return stats;
 }
@@ -126,22 +138,25 @@ RecordingFiles::RecordingFiles(const std::vector<std::string>& paths)
 
 void RecordingFiles::read(const std::string& path) {
   const std::string name = name_of_file(path);
-  const viz::check::FileStats stats = add_file(path, name, recording_);
-  events_ += stats.events;
-  if (stats.unparsed == 0) {
-    return;
+  std::ifstream file;
+  if (path != "-") {
+    file.open(path, std::ios::binary);
   }
+  const viz::check::FileStats stats = add_file(path == "-" ? std::cin : file, name, recording_);
+  events_ += stats.events;
   const std::string cause =
       stats.is_first_unparsed_text ? "" : fmt::format(", which {}", net::not_text_error);
-  if (stats.events == 0) {
+  if (stats.events == 0 && stats.lines > 0) {
     throw std::runtime_error(
         fmt::format("no events found in {}{}; {}", name, cause, recording_advice));
   }
-  notes_ += fmt::format("{} lines are not events; the first is line {} of {}{}\n",
-                        stats.unparsed,
-                        stats.first_unparsed_line,
-                        name,
-                        cause);
+  if (stats.unparsed > 0) {
+    notes_ += fmt::format("{} lines are not events; the first is line {} of {}{}\n",
+                          stats.unparsed,
+                          stats.first_unparsed_line,
+                          name,
+                          cause);
+  }
 }
 
 }  // namespace graftd::vizor

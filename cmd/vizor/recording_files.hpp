@@ -13,9 +13,9 @@ class RecordingFiles {
  public:
   // Reads the files at `paths`, each of which may be compressed with gzip. "-" is standard input.
   // Requires at least one path.
-  // Throws std::runtime_error if a file is unreadable, has a line above the limit, or has text but
-  // no event, and if all files are empty. This constructor and recording().for_each_line() also
-  // throw when the process is about to run out of memory.
+  // Throws std::runtime_error if a file is unreadable, has a line above the limit, or is not empty
+  // but has no event, and if all files are empty. This constructor and recording().for_each_line()
+  // also throw when the process is about to run out of memory.
   explicit RecordingFiles(const std::vector<std::string>& paths);
 
   viz::check::Recording& recording() { return recording_; }

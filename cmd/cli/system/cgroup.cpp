@@ -97,6 +97,16 @@ std::optional<std::uint64_t> read_cgroup_memory_limit(const std::string& root) {
   return smallest;
 }
 
+std::optional<std::uint64_t> read_cgroup_swap_limit() {
+  std::optional<std::uint64_t> smallest;
+  for (const std::filesystem::path& directory : list_cgroup_directories("", "memory")) {
+    if (std::uint64_t bytes = 0; std::ifstream(directory / "memory.swap.max") >> bytes) {
+      keep_smaller(smallest, bytes);
+    }
+  }
+  return smallest;
+}
+
 // Without a limit, the quota is "max" in v2 and -1 in v1.
 std::optional<std::uint64_t> read_cgroup_cpu_limit(const std::string& root) {
   std::optional<std::uint64_t> smallest;

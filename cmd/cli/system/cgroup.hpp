@@ -13,6 +13,9 @@ namespace graftd::cli {
 // paths.
 std::optional<std::uint64_t> read_cgroup_memory_limit(const std::string& root = "");
 
+// Like read_cgroup_memory_limit(), for the swap that cgroup v2 allows in addition.
+std::optional<std::uint64_t> read_cgroup_swap_limit();
+
 // Like read_cgroup_memory_limit(), for the CPU limit in cores, rounded up.
 std::optional<std::uint64_t> read_cgroup_cpu_limit(const std::string& root = "");
 

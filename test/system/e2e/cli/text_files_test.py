@@ -138,6 +138,11 @@ def test_settings_may_have_quotes_capitals_and_any_comment(tmp_path):
         assert str(64 << 20) in json.dumps(cluster.nodes[0].status())
 
 
+def test_a_retention_of_1m_in_capitals_is_refused(tmp_path):
+    run = run_graftd("node", "check", "-id", "a", "-auto-compaction", "1M", tmp_path)
+    assert run.returncode == 2 and "write 1m for minutes" in outcome(run)
+
+
 def test_a_stored_value_keeps_its_bytes():
     with Server(200) as server:
         for encode in (*CLEAN.values(), *NOT_UTF8.values()):
@@ -171,7 +176,8 @@ def test_a_file_without_events_fails_with_its_name(command, tmp_path):
     good, bad, empty = tmp_path / "good", tmp_path / "bad", tmp_path / "empty"
     good.write_text(EVENT % "a")
     empty.touch()
-    for content in (b"2026-12-01T10:00:00Z " + good.read_bytes(), gzip.compress(good.read_bytes())[:-12]):
+    event = good.read_bytes()
+    for content in (b"2026-12-01T10:00:00Z " + event, b"\n", gzip.compress(event)[:-12], gzip.compress(event) + event):
         bad.write_bytes(content)
         run = run_graftd("vizor", command, good, bad, timeout=10)
         assert run.returncode == 1 and str(bad) in run.stderr.decode()
