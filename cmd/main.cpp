@@ -120,11 +120,12 @@ int run(const std::string& executable, const Arguments& arguments) {
               << cli::redact_url_credentials(error.what()) << "\n";
   };
   try {
-    command_line.parse(expand_shorthands(graftd, executable, arguments));
+    const cli::Streams streams = cli::process_streams(cli::process_environment);
+    command_line.parse(expand_shorthands(graftd, executable, arguments), streams);
     if (!command_line.wants_help()) {
       cli::reject_misspelled_variables(command_line.command(), cli::process_env_var_names());
     }
-    return command_line.run(cli::process_streams(cli::process_environment));
+    return command_line.run(streams);
   } catch (const cli::UsageError& error) {
     print_error(error);
     std::cerr << "Try: " << command_line.command().full_name() << " --help\n";

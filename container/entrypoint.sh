@@ -46,7 +46,7 @@ server_of() {
     esac
   done
   case "${1:-} ${2:-}" in
-    'node check' | 'node help') ;;
+    'node check' | 'node help' | 'vizor -json' | 'vizor --json') ;; # Only `vizor check` has that flag.
     'node '* | 'vizor ' | 'vizor -'* | 'vizor serve' | 'vizor replay') echo "$1" ;;
   esac
 }

@@ -79,6 +79,27 @@ bench::Result run_with_progress(Context& context, const bench::Options& options,
   return bench::run_benchmark(options, env);
 }
 
+// A workload without writes would find none of its keys, so it writes each of them first. If that
+// fails or is interrupted, the result is that of those writes.
+bench::Result run_workload(Context& context, const bench::Options& options, const bench::Env& env) {
+  if (options.reads_percent < 100) {
+    return run_with_progress(context, options, env);
+  }
+  bench::Options filling = options;
+  filling.reads_percent = 0;
+  filling.rate = 0;
+  filling.count = options.keys;
+  filling.distribution = bench::KeyDistribution::sequential;
+  bench::Result filled = run_with_progress(context, filling, env);
+  if (filled.successes() < options.keys) {
+    return filled;
+  }
+  bench::Result result = run_with_progress(context, options, env);
+  result.written_keys = std::move(filled.written_keys);
+  result.any_succeeded = true;
+  return result;
+}
+
 }  // namespace
 
 int run_bench(Context& context) {
@@ -105,7 +126,7 @@ int run_bench(Context& context) {
   if (context.options.output == OutputFormat::text) {
     context.streams.err << describe_workload(options);
   }
-  const bench::Result result = run_with_progress(context, options, env);
+  const bench::Result result = run_workload(context, options, env);
   if (result.successes() + result.failures() == 0) {
     context.streams.err << "graftd client: the benchmark ended before anything was measured"
                         << (result.any_succeeded ? " (requests during -warm-up are not measured)\n"

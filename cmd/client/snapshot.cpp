@@ -149,6 +149,9 @@ int run_snapshot(Context& context) {
   if (context.operands.size() != 2) {
     throw cli::UsageError("snapshot takes save FILE or inspect FILE: snapshot save store.backup");
   }
+  if (context.options.local && context.operands[0] != "save") {
+    throw cli::UsageError("-local applies only to snapshot save");
+  }
   return context.operands[0] == "save" ? save_snapshot(context, context.operands[1])
                                        : inspect_snapshot(context, context.operands[1]);
 }

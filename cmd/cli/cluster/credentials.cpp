@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstdio>
 #include <iostream>
 #include <mutex>
 #include <termios.h>
@@ -74,6 +75,7 @@ void resolve_etcdctl_flags(CredentialFlags& flags,
       value = environment(env_var_for_flag(flag, etcdctl_prefix)).value_or("");
     }
   };
+  const bool has_password_flag = !flags.password.empty();
   fall_back(endpoints, "endpoints");
   if (flags.certs.empty()) {
     fall_back(flags.cacert, "cacert");
@@ -85,6 +87,10 @@ void resolve_etcdctl_flags(CredentialFlags& flags,
   if (flags.token.empty() && flags.token_file.empty()) {
     fall_back(flags.user, "user");
     fall_back(flags.password, "password");
+  }
+  if (has_password_flag && flags.user.empty()) {
+    throw UsageError(
+        "-password needs -user; `login` and `user password` read theirs from standard input");
   }
   if (endpoints.starts_with("http://")) {
     flags.cacert.clear();
@@ -114,6 +120,8 @@ std::string read_password(const Streams& streams, const std::string& user) {
     ::tcsetattr(STDIN_FILENO, TCSAFLUSH, &no_echo);
     streams.err << "Password for " << user << ": " << std::flush;
   }
+  std::setvbuf(
+      stdin, nullptr, _IONBF, 0);  // The rest belongs to a program that inherits the input.
   std::string line;
   for (char c = 0; line.size() <= line_bytes_max && streams.in.get(c) && c != '\n';) {
     line += c;

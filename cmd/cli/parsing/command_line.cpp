@@ -13,7 +13,6 @@
 #include <algorithm>
 #include <array>
 #include <deque>
-#include <iterator>
 #include <ostream>
 #include <tuple>
 #include <utility>
@@ -98,8 +97,10 @@ std::string short_name(const Command& command) {
 class ArgumentTranslator {
  public:
   // `command` is the root, and is updated whenever a subcommand is recognized.
-  ArgumentTranslator(const Command*& command, const std::vector<std::string>& arguments)
-      : command_(command), remaining_(arguments.begin(), arguments.end()) {
+  ArgumentTranslator(const Command*& command,
+                     const std::vector<std::string>& arguments,
+                     bool has_input)
+      : command_(command), remaining_(arguments.begin(), arguments.end()), has_input_(has_input) {
     while (!remaining_.empty()) {
       parse_argument();
     }
@@ -175,13 +176,12 @@ class ArgumentTranslator {
   // UsageError if it could also be meant as a flag.
   bool is_last_value(const std::string& argument, const FlagArgument& flag) const {
     if (command_->spec().operand_kind != OperandKind::key_value_pairs || !remaining_.empty() ||
-        operands_.size() % 2 == 0 || (flag.value && find_flag(flag.name) != nullptr)) {
+        operands_.size() % 2 == 0) {
       return false;
     }
-    std::vector<std::string> own_names;
-    std::ranges::transform(command_->listed_flags(), std::back_inserter(own_names), &Flag::name);
-    if (argument == "--" || is_flag_name(flag.name) ||
-        !nearest_name(flag.name, own_names).empty()) {
+    // If the input is redirected, it may be the value, and the word a flag that does not exist.
+    const bool is_named_like_flag = flag.name.find_first_not_of(" -") == 0;
+    if (argument == "--" || is_flag_name(flag.name) || (has_input_ && is_named_like_flag)) {
       throw UsageError(fmt::format(
           "nothing was done: {0} could be a flag or the value; write a flag before the key, or put "
           "-- before the operands: {1} -- KEY {0}",
@@ -214,14 +214,14 @@ class ArgumentTranslator {
     } else if (!flag || is_last_value(argument, *flag)) {
       reject_typographic_dash(argument);
       parse_command_or_operand(argument);
-    } else if (argument == "--") {
-      separator_ = operands_.size();
     } else if (command_->spec().operand_kind == OperandKind::name_and_program &&
                operands_.size() > 1) {
       throw UsageError(
-          fmt::format("-{} could be meant for {} or for its program; put -- before the program",
-                      flag->name,
+          fmt::format("{} could be meant for {} or for its program; put -- before the program",
+                      argument.substr(0, argument.find('=')),
                       short_name(*command_)));
+    } else if (argument == "--") {
+      separator_ = operands_.size();
     } else if (flag->name == "h" || flag->name == "help") {
       help_ = HelpForm::brief;
     } else if (flag->name == "help-all") {
@@ -319,6 +319,7 @@ class ArgumentTranslator {
 
   const Command*& command_;
   std::deque<std::string> remaining_;
+  const bool has_input_;
   std::vector<std::pair<std::string, std::string>> flags_;
   std::vector<std::string> operands_;
   std::optional<std::size_t> separator_;  // The number of operands before `--`.
@@ -363,8 +364,8 @@ CommandLine::CommandLine(Command& root, Environment environment)
 
 // The environment and the file become arguments too. CLI11 2.1 would let the file override the
 // environment, and would ignore the configuration file of a subcommand.
-void CommandLine::parse(const std::vector<std::string>& arguments) {
-  const ArgumentTranslator translator(command_, arguments);
+void CommandLine::parse(const std::vector<std::string>& arguments, const Streams& streams) {
+  const ArgumentTranslator translator(command_, arguments, streams.in_is_redirected);
   help_ = translator.help();
   if (help_) {
     return;
@@ -382,6 +383,9 @@ void CommandLine::parse(const std::vector<std::string>& arguments) {
   try {
     std::ranges::for_each(selected, [&](const Command* each) { read_environment(*each); });
     std::ranges::for_each(selected, [&](const Command* each) { read_config_file(*each); });
+    if (!values_.contains(command_->find_flag("o"))) {
+      reject_ignored_variable("json");  // That flag is only another name for -o json.
+    }
     std::vector<std::string> translated = to_arguments();
     std::ranges::reverse(translated);  // CLI11 consumes its arguments from the back.
     root_.parser_->parse(translated);
@@ -399,7 +403,7 @@ void CommandLine::read_environment(const Command& command) {
       continue;
     }
     if (variable.empty()) {
-      reject_ignored_variable(flag);
+      reject_ignored_variable(flag.name());
       continue;
     }
     const std::string& name = flag.name();
@@ -415,15 +419,15 @@ void CommandLine::read_environment(const Command& command) {
 }
 
 // The nodes read GRAFTD_VIZOR, so it is commonly exported in the shell that also runs the client.
-void CommandLine::reject_ignored_variable(const Flag& flag) const {
-  const std::string variable = env_var_for_flag(flag.name());
+void CommandLine::reject_ignored_variable(const std::string& flag) const {
+  const std::string variable = env_var_for_flag(flag);
   if (command_->program().spec().refuses_ignored_variables && variable != "GRAFTD_VIZOR" &&
       !std::ranges::contains(program_variable::all, variable) &&
       is_flag_value(environment_(variable).value_or(""))) {
     throw UsageError(fmt::format("{} is set, but {} does not read it; pass -{}, or unset {}",
                                  variable,
                                  short_name(*command_),
-                                 flag.name(),
+                                 flag,
                                  variable));
   }
 }
@@ -507,7 +511,7 @@ int run_command(const std::function<void(Command& graftd)>& declare,
   graftd.require_subcommand();
   declare(graftd);
   CommandLine line(graftd, environment);
-  line.parse(arguments);
+  line.parse(arguments, streams);
   return line.run(streams);
 }
 

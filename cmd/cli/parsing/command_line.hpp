@@ -27,8 +27,8 @@ class CommandLine {
 
   // Selects the command and stores the values of its flags in their variables. `arguments` are the
   // words after "graftd". Throws UsageError if the arguments, the environment or the configuration
-  // file are invalid.
-  void parse(const std::vector<std::string>& arguments);
+  // file are invalid. Neither reads nor writes `streams`.
+  void parse(const std::vector<std::string>& arguments, const Streams& streams);
 
   // Prints the help if it was requested, and otherwise runs the selected command's action. Call it
   // after parse(). Returns the exit code, and propagates the action's exceptions.
@@ -43,7 +43,7 @@ class CommandLine {
 
  private:
   void read_environment(const Command& command);
-  void reject_ignored_variable(const Flag& flag) const;
+  void reject_ignored_variable(const std::string& flag) const;
   void read_config_file(const Command& command);
   // Returns the arguments for CLI11: `COMMAND --flag=value... SUBCOMMAND...`. They omit the
   // operands, because CLI11 would read one such as "[a,b]" as a list.

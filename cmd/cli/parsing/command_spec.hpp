@@ -35,8 +35,8 @@ enum class OperandKind : std::uint8_t {
   // "-h" as data would print the help and exit with 0 without doing anything.
   data,
   // Data in KEY VALUE pairs, of which the only value may be omitted. A last argument that follows a
-  // KEY can therefore be meant as its VALUE or as a flag. It is an error if it resembles a flag of
-  // the program, and any other word with a dash is the VALUE. Only -flag=value remains a flag.
+  // KEY can therefore be meant as its VALUE or as a flag. It is an error if it is a flag of the
+  // program, or looks like a flag while the input is redirected.
   key_value_pairs,
   // A name, and then a program with its arguments. A flag among those is an error without `--`.
   name_and_program,

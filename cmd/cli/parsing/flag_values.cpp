@@ -195,7 +195,15 @@ Duration parse_duration_flag(std::string_view flag, std::string_view text) {
   if (text == "0") {
     return Duration(0);
   }
-  const auto parsed = parse_duration(text);
+  const std::string lowercase = to_lower(std::string(text));
+  const auto parsed = parse_duration(lowercase);
+  if (parsed && text.ends_with('M') && !lowercase.contains('h')) {
+    throw UsageError(
+        fmt::format("{}: the M in \"{}\" could mean months or millions; write {} for minutes",
+                    flag,
+                    text,
+                    lowercase));
+  }
   if (parsed && std::chrono::floor<Duration>(*parsed) == *parsed) {
     return std::chrono::floor<Duration>(*parsed);
   }

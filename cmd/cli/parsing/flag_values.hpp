@@ -67,6 +67,8 @@ bool parse_boolean_flag(std::string_view flag, std::string_view text);
 std::vector<std::string> split_list(std::string_view text);
 
 // Parses the value of `flag` as a duration such as "150ms" or "1m30s". Only "0" needs no unit.
+// Units may have capitals, except for an M by itself, which would turn a retention of months into
+// minutes.
 // Throws UsageError if `text` is malformed, negative, or not a whole number of microseconds.
 Duration parse_duration_flag(std::string_view flag, std::string_view text);
 

@@ -76,9 +76,6 @@ std::string nearest_name(const std::string& word, const std::vector<std::string>
   }
   std::string best;
   for (const std::string& name : names) {
-    if (word.size() >= name.size() + limit) {
-      continue;  // The word can be a long value.
-    }
     if (const std::size_t distance = edit_distance(word, name); distance < limit) {
       limit = distance;
       best = name;

@@ -178,7 +178,7 @@ void set_auto_compaction(const Value& value, replica::Options& replica) {
     replica.history_revisions = cli::parse_count(value.name, count, json_safe_limit);
   } else if (text != "off") {
     if (text.find_first_not_of("0123456789") != std::string::npos) {
-      replica.history_retention = cli::parse_duration_flag(value.name, text);
+      replica.history_retention = cli::parse_duration_flag(value.name, value.text);
     }
     if (replica.history_retention < std::chrono::seconds(1)) {
       throw cli::UsageError(

@@ -114,7 +114,7 @@ TEST_CASE("help is recognized in each of its spellings, also among flags") {
 }
 
 TEST_CASE("the last argument of put is the expected value, unless it resembles a flag") {
-  for (const std::string word : {"-h", "--help", "-local", "-endpoints", "-endpionts", "--"}) {
+  for (const std::string word : {"-h", "--help", "-local", "-endpoints", "--"}) {
     CHECK(usage_error({"client", "set", "k", word}).contains("could be a flag or the value"));
     CHECK(parse_sample({"client", "set", "--", "k", word}).operands == Args{"k", word});
   }
@@ -124,7 +124,7 @@ TEST_CASE("the last argument of put is the expected value, unless it resembles a
         parse_sample({"client", "-endpoints", "a", "put", "-w", "a", "-5", "b", value}).operands ==
         Args{"a", "-5", "b", value});
   }
-  CHECK(parse_sample({"client", "put", "k", "-endpoints=a"}).join == "a");
+  CHECK(usage_error({"client", "put", "k", "-endpoints=a"}).contains("a flag or the value"));
   CHECK(parse_sample({"client", "put", "k", "-endpoints", "-h"}).join == "-h");
   CHECK(parse_sample({"client", "put", "-h"}).command.empty());
   CHECK(parse_sample({"client", "get", "k", "-h"}).command.empty());

@@ -45,7 +45,8 @@ std::string variable_error(const Args& args, const Args& variables) {
   Sample sample;
   declare_sample(graftd, sample);
   CommandLine line(graftd, empty_environment);
-  line.parse(args);
+  std::stringstream unused;
+  line.parse(args, {.in = unused, .out = unused, .err = unused});
   try {
     reject_misspelled_variables(line.command(), variables);
   } catch (const UsageError& error) {

@@ -84,7 +84,8 @@ TEST_CASE("the nodes' GRAFTD_VIZOR does not make a client report its operations"
 }
 
 TEST_CASE("a subcommand rejects flags that do not apply to it, and its help omits them") {
-  CHECK(usage_error({"put", "a", "-local"}) == "");  // Here -local is the value.
+  CHECK(usage_error({"put", "--", "a", "-local"}) == "");  // Here -local is the value.
+  CHECK(usage_error({"put", "a", "-local"}).contains("could be a flag or the value"));
   CHECK(usage_error({"-local", "put", "a", "b"}) == "-local does not apply to put");
   CHECK(usage_error({"rm", "a", "-cluster"}) == "-cluster does not apply to del");
   CHECK(usage_error({"members", "-vizor=http://a:1"}) == "-vizor does not apply to members");

@@ -399,8 +399,8 @@ void check_unreachable(Evaluation& evaluation) {
     if (silence.error_code == DialError::refused) {
       advice += " If it exits or cannot start, its log says why.";
     }
-    // This code includes a handshake with another node at the member's address. The member may
-    // still run elsewhere, because members can swap addresses.
+    // This code covers another node at the member's address, and also a machine that does not
+    // answer. In both cases the member may still run, so the operator must decide.
     if (silence.error_code == DialError::other && !silence.shut_down) {
       advice += fmt::format(" If it is gone for good, run `graftd client members remove {}`.", id);
     }

@@ -1,5 +1,6 @@
 """Tests `graftd client bench`."""
 
+import json
 import signal
 import subprocess
 import unittest
@@ -8,6 +9,15 @@ from harness import Cluster, clean_environment, graftd, wait_until
 
 
 class Bench(unittest.TestCase):
+    def test_a_run_that_only_reads_writes_its_keys_first(self):
+        with Cluster(1) as cluster:
+            bench = ("-json", "bench", "-count", "20", "-keys", "3", "-reads", "100")
+            result = json.loads(cluster.start().client(*bench).stdout)
+            self.assertEqual((result["reads"]["count"], result["writes"]["count"]), (20, 0))
+            self.assertEqual(cluster.client("ls").stdout, b"")
+            cluster.client(*bench, "-keep").check_returncode()
+            self.assertEqual(len(cluster.client("ls").stdout.split()), 3)
+
     def test_a_run_touches_neither_the_keys_of_users_nor_those_of_another_run(self):
         with Cluster(1) as cluster:
             cluster.start().client("put", "bench-0", "mine", "bench-1", "mine").check_returncode()

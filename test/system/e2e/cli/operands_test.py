@@ -6,7 +6,7 @@ import subprocess
 import unittest
 
 from system.e2e.cli.fake_node import Server, run_against
-from harness import graftd, run_client
+from harness import graftd, run_client, run_graftd
 
 
 class AliasesAndOperands(unittest.TestCase):
@@ -41,8 +41,11 @@ class AliasesAndOperands(unittest.TestCase):
 
     def test_put_accepts_a_value_with_a_dash_that_resembles_no_flag(self):
         with Server(200) as server:
-            for value in ("-x", "-rw-r--r--", "-----BEGIN KEY-----", "--version", "-" * 100_000):
+            for value in ("- item", "-----BEGIN KEY-----", "-5"):
                 self.assertEqual(run_against([server], "put", "k", value).returncode, 0, value)
+                self.assertEqual(server.requests[-1][2], value.encode())
+            for value in ("-x", "-Xmx512m", "--version"):  # Without input, each can only be the value.
+                run_graftd("client", "-endpoints", server.endpoint, "put", "k", value).check_returncode()
                 self.assertEqual(server.requests[-1][2], value.encode())
 
     def test_several_keys_are_printed_with_their_names(self):

@@ -44,7 +44,8 @@ def test_every_flag_refuses_an_empty_value(program):
 
 
 def test_no_flag_of_put_is_stored_as_its_value(server):
-    for word in [*("-" + name for name in flags_of("client", "put")), "-json", "--json", "-h", "--", "-if-absnet"]:
+    others = ["-json", "--json", "-h", "--", "-if-absnet", "-nx", "--prev-kv", "-IF-ABSENT"]
+    for word in [*("-" + name for name in flags_of("client", "put")), *others]:
         run = run_against([server], "put", "k", word, stdin=b"x")
         assert (run.returncode, server.requests) == (2, []), run
         advice = run.stderr.decode().split("operands: ")[1].splitlines()[0]
@@ -53,7 +54,9 @@ def test_no_flag_of_put_is_stored_as_its_value(server):
 
 
 @pytest.mark.parametrize("words", ["put k v \u2013ttl 5s", "put k \u2014if-absent", "lock job echo -json",
-                                   "elect job echo -ttl 5s", "watch k echo -prefix", "put a - b -"])
+                                   "elect job echo -ttl 5s", "watch k echo -prefix", "put a - b -",
+                                   "lock job echo a -- b", "put k --timeout=30s", "--password secret login ann",
+                                   "snapshot inspect -local file"])
 def test_an_ambiguous_command_line_is_refused(server, words):
     assert (run_against([server], *words.split(), stdin=b"x").returncode, server.requests) == (2, [])
 
@@ -64,6 +67,10 @@ def test_the_password_is_not_taken_from_the_value(server):
     assert "PUT" not in [method for method, _, _ in server.requests]
     run_against([server], "--user", "ann", "put", "k", stdin=b"1\n2\n", environment={"ETCDCTL_PASSWORD": "p"})
     assert server.requests[-1][2] == b"1\n2\n"
+
+
+def test_the_program_of_lock_gets_the_input_after_the_password(cluster):
+    assert cluster.client("--user", "ann", "lock", "job", "--", "cat", stdin=b"secret\nrest").stdout == b"rest"
 
 
 def test_put_reads_no_file_that_an_operand_names(server):
@@ -84,7 +91,8 @@ def test_every_operand_after_the_separator_is_literal(server):
 def test_the_client_refuses_the_variable_of_every_flag_that_has_none(server):
     refused = set()
     for command in subcommands("client"):
-        for name in flags_of(*command.split()).keys() - READ_BY_THE_CLIENT - {"key", "lease", "revision", "vizor"}:
+        names = {*flags_of(*command.split()), "json"}
+        for name in names - READ_BY_THE_CLIENT - {"key", "lease", "revision", "vizor"}:
             variable = "GRAFTD_" + name.upper().replace("-", "_")
             run = run_against([server], *command.split()[1:], environment={variable: "1"})
             if b"missing command" not in run.stderr:
@@ -113,8 +121,9 @@ def test_a_printed_lease_id_works_or_gets_the_one_that_does(cluster, number):
 @pytest.mark.parametrize("redirection, cause", [(">/dev/full", "No space left"), (">&-", "Bad file descriptor")])
 def test_a_command_fails_if_its_output_is_lost(cluster, redirection, cause):
     run_client("-endpoints", cluster.endpoints(), "put", "large", stdin=b"x" * 100_000).check_returncode()
+    environment = {**clean_environment(), "GRAFTD_ENDPOINTS": cluster.endpoints()}
     for command in ("client get large", "client ls", "client put k v", "client lease grant 1m", "client status -w=10ms",
                     "client watch -since 1 large", "chaos status -on cluster", "version", "etcd --version", "--help"):
         run = subprocess.run(["sh", "-c", f'exec "$0" {command} {redirection}', graftd()], stderr=subprocess.PIPE,
-                             text=True, timeout=20, env={**clean_environment(), "GRAFTD_ENDPOINTS": cluster.endpoints()})
+                             text=True, timeout=20, env=environment)
         assert (run.returncode, f"could not be written: {cause}" in run.stderr) == (1, True), (command, run.stderr)

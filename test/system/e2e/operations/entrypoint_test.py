@@ -20,7 +20,8 @@ OTHERS = ["node check -id a a", "node graftd node check a", "node --help", "node
           "node --version", "node graftd version", "node graftd", "node graftd client get a", "node sh -c graftd",
           "node /bin/sh -c graftd", "node etcd --name a", "vizor serve check a", "vizor serve token a b view",
           "vizor serve lessons", "vizor serve --help", "vizor serve version", "client graftd vizor check a",
-          "client get node", "chaos kill node", "etcd", "etcd etcd --name a", "demo", "demo -- graftd node a"]
+          "vizor serve -json check a", "client get node", "chaos kill node", "etcd", "etcd etcd --name a", "demo",
+          "demo -- graftd node a"]
 
 # A setting is words: NAME=VALUE is a variable, and the others are flags. Bytes are a configuration file.
 SUFFICIENT = ["-insecure", "--insecure", "-insecure=true", "--insecure=1", "-insecure=Yes", "-insecure -chaos",

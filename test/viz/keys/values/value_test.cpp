@@ -19,6 +19,13 @@ std::string scaled(const std::string& kind, std::uint64_t replicas) {
       kind, "shop", "web", managed_fields, bytes_field(2, integer_field(1, replicas)));
 }
 
+TEST_CASE("the duration of a Lease is read from protobuf and from JSON") {
+  const std::string spec = bytes_field(2, bytes_field(1, "holder") + integer_field(2, 137));
+  CHECK(lease_duration_seconds(kubernetes_object("Lease", "kube-system", "a", "", spec)) == 137);
+  CHECK(lease_duration_seconds(R"({"kind":"Lease","spec":{"leaseDurationSeconds":60}})") == 60);
+  CHECK(lease_duration_seconds("k8s:enc:aescbc:v1:key:x") == 0);
+}
+
 TEST_CASE("a value that would decode to much more than its size is cut short") {
   std::string numbers = "[0";
   for (int i = 0; i < 100'000; ++i) {
