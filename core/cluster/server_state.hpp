@@ -89,6 +89,9 @@ constexpr std::string_view damaged_values_advice =
 constexpr std::string_view exclusion_advice =
     "check this machine's disk and memory, and then restart the member, which allows one more "
     "repair";
+constexpr std::string_view survivor_advice =
+    "stop all members, and then follow \"Choosing the survivor\" in "
+    "docs/operations/disaster-recovery.md";
 constexpr std::string_view dispute_advice =
     "start the missing voters; if that does not help, stop all members, export each, choose the "
     "one whose data you keep, move member/state.db aside on each other one, start them all, and "

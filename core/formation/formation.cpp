@@ -393,6 +393,8 @@ Report Formation::report(const View& view) const {
   own.is_committed = view.is_committed;
   own.is_current = view.is_current;
   own.is_leader = view.is_leader;
+  own.is_rolled_back = view.is_rolled_back;
+  own.is_majority_rolled_back = view.is_majority_rolled_back;
   own.is_established = !is_forming(view);
   own.has_just_forced = has_just_forced_;
   return own;

@@ -79,6 +79,26 @@ const Report* find_quorum(const View& view, const std::vector<Report>& reports) 
   return nullptr;
 }
 
+// Returns true if the running members have no leader, and know that too few voters are intact.
+bool is_majority_rolled_back(const View& view, const std::vector<Report>& reports) {
+  bool is_known = false;
+  std::set<NodeId> rolled_back;
+  for (const Report& other : reports) {
+    if (other.cluster != view.cluster) {
+      continue;
+    }
+    if (other.is_current) {
+      return false;
+    }
+    if (other.is_rolled_back && other.configuration.is_voter(other.node)) {
+      rolled_back.insert(other.node);
+      is_known = is_known || 2 * rolled_back.size() >= other.configuration.voters().size();
+    }
+    is_known = is_known || other.is_majority_rolled_back;
+  }
+  return is_known;
+}
+
 }  // namespace
 
 // The readable configuration may be old or empty, so only the leader's counts.
@@ -152,8 +172,14 @@ Decision Formation::decide_as_member(const View& view, const Reports& reports) c
   if (record_.stage == Record::Stage::evicted) {
     return {Rule::evicted};
   }
-  const Report* quorum = find_quorum(view, reports);
-  if (!view.is_running && settings_.force && !record_.has_forced && quorum == nullptr) {
+  // After a rollback, neither the number of running voters nor their terms say which data to keep.
+  const bool is_stopped_by_rollback = is_majority_rolled_back(view, reports);
+  const bool wants_force = !view.is_running && settings_.force && !record_.has_forced;
+  if (wants_force && is_stopped_by_rollback) {
+    return {Rule::rolled_back_majority};
+  }
+  const Report* quorum = is_stopped_by_rollback ? nullptr : find_quorum(view, reports);
+  if (wants_force && quorum == nullptr) {
     return check_force(reports, find_better_logs(view, reports)).value_or(Decision{Rule::force});
   }
   if (const std::optional<Decision> conflict = check_membership(view, reports)) {

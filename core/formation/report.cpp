@@ -115,6 +115,8 @@ View view_of(const raft::Identity& identity, const replica::Replica& replica, In
           .is_current = has_leader && status.is_caught_up(),
           .has_recovered = !status.is_recovering(),
           .is_leader = status.role == RaftRole::leader,
+          .is_rolled_back = status.is_rolled_back,
+          .is_majority_rolled_back = status.is_majority_rolled_back,
           .disputed_entry = status.disputed_index != Index{}
                                 ? replica.position_at(status.disputed_index)
                                 : std::nullopt};
@@ -195,6 +197,8 @@ std::string encode_report(Report report) {
     out.fixed64(report.etcd->checkpoint.digest.value);
     out.fixed64(report.etcd->leases_and_users.value);
   }
+  out.boolean(report.is_rolled_back);
+  out.boolean(report.is_majority_rolled_back);
   return body;
 }
 
@@ -233,6 +237,10 @@ std::optional<Report> decode_report(std::string_view body) {
   if (report.etcd) {
     report.etcd->checkpoint = {{in.varint()}, {in.varint()}, {in.fixed64()}};
     report.etcd->leases_and_users = {in.fixed64()};
+  }
+  if (in.remaining() > 0) {  // During an upgrade, a member of 0.3.0 sends no more.
+    report.is_rolled_back = in.boolean();
+    report.is_majority_rolled_back = in.boolean();
   }
   return in.ok() ? std::optional(std::move(report)) : std::nullopt;
 }

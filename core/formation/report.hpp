@@ -84,6 +84,8 @@ struct View {
   bool is_current = false;     // It has also caught up.
   bool has_recovered = false;  // It has applied an entry of a current term since its start.
   bool is_leader = false;
+  bool is_rolled_back = false;           // See kv::StatusResponse.
+  bool is_majority_rolled_back = false;  // Likewise.
   // The last committed entry, if a leader seems to lack it. A forged message can cause that.
   std::optional<Position> disputed_entry{};
 };
@@ -153,6 +155,9 @@ struct Report {
   // The nodes whose etcd data this node has found to be like its own, and unlike it.
   std::vector<std::string> matching{};
   std::vector<std::string> differing{};
+  // These are set while the node runs. See View.
+  bool is_rolled_back = false;
+  bool is_majority_rolled_back = false;
 
   Endpoint endpoint{};  // Where the report came from. Not encoded.
 };

@@ -42,6 +42,7 @@ RuleInfo info_of(Rule rule) {
     case Rule::nothing_to_force: return {"nothing_to_force", Action::exit};
     case Rule::await_log: return {"await_log", Action::wait};
     case Rule::better_log: return {"better_log", Action::exit};
+    case Rule::rolled_back_majority: return {"rolled_back_majority", Action::exit};
     case Rule::force: return {"force", Action::force};
     case Rule::ignore_force: return {"ignore_force", Action::run};
     case Rule::force_needs_confirmation:

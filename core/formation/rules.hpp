@@ -66,6 +66,7 @@ enum class Rule : std::uint8_t {
   nothing_to_force,          // There is no data.
   await_log,                 // A reachable member has not read its log yet, or is forced first.
   better_log,                // A reachable member has writes that this node lacks.
+  rolled_back_majority,      // Members still run, and know that a majority was rolled back.
   force,                     // The operator has asked for it, and has not had it yet.
   ignore_force,              // It was used before, or the quorum is not lost. The node runs.
   force_needs_confirmation,  // It was ignored, and the cluster has no leader.

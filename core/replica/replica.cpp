@@ -222,8 +222,7 @@ Replica::Impl::Impl(raft::Identity identity,
              .entries = std::move(recovered.entries),
              .peer_incarnations = recovered.peer_incarnations,
              .lost_incarnation = recovered.lost_incarnation,
-             .commit = recovered.commit,
-             .damaged_incarnation = recovered.damaged_incarnation},
+             .commit = recovered.commit},
             to_raft_metadata(recovered.snapshot.metadata),
             now,
             recorder_),
@@ -350,6 +349,7 @@ kv::StatusResponse Replica::Impl::status(Instant now) const {
   response.leader_changes = leader_.leader_changes();
   response.rejected_messages = raft_.rejected_messages();
   response.is_rolled_back = raft_.is_rolled_back();
+  response.is_majority_rolled_back = raft_.is_majority_rolled_back();
   response.disputed_index = raft_.disputed_index();
   if (raft_.is_leader()) {
     response.leader_contact_ms = 0;

@@ -101,6 +101,7 @@ void visit_state_fields(Report& report, Visitor visit) {
   visit("apply_wait_us", report.apply_wait_us);
   visit("join_stalled_us", report.join_stalled_us);
   visit("rolled_back", report.is_rolled_back);
+  visit("majority_rolled_back", report.is_majority_rolled_back);
   visit("stalled_us", report.stalled_us);
   visit("settings", report.settings);
   visit("uptime_us", report.uptime_us);

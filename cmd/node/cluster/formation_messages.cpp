@@ -2,6 +2,7 @@
 
 #include "cmd/node/cluster/startup_error.hpp"
 #include "core/base/ensure.hpp"
+#include "core/cluster/server_state.hpp"
 #include "store/etcd/fence.hpp"
 
 #include <fmt/format.h>
@@ -334,6 +335,12 @@ constexpr Text texts[] = {
      "{peer} at {address} has writes that this member lacks, which {force} would discard; use that "
      "flag on {peer} instead or, to lose those writes, add {confirmation}",
      exit_rejected},
+    {Rule::rolled_back_majority,
+     when::always,
+     refusal,
+     "a majority was rolled back, and members that {force} would stop may have the only copy of "
+     "some writes: {survivor}",
+     exit_rejected},
     {Rule::ignore_force,
      when::has_evidence,
      "ignoring the force flag because the quorum is not lost",
@@ -514,6 +521,7 @@ Explanation explain(const formation::Decision& decision,
       fmt::arg("no_leader",
                "start the other members of its cluster or, if they are permanently lost, force a "
                "new cluster as docs/operations/disaster-recovery.md describes"),
+      fmt::arg("survivor", survivor_advice),
       fmt::arg("keep",
                "keep what you move aside, because it may have the only copy of some writes"),
       fmt::arg("replace", fmt::format("move {} aside{}", options.data_directory, rejoin_steps)));

@@ -392,11 +392,12 @@ void OperatorLog::check_leader(const kv::StatusResponse& status, Instant now) {
   if (now - since >= thresholds_.leaderless && is_due(leaderless_logged_at_, now)) {
     leaderless_logged_at_ = now;
     limiter_.submit(
-        "leader", logging::Level::warn, no_leader_message(now - leader_contact_at_), now);
+        "leader", logging::Level::warn, no_leader_message(status, now - leader_contact_at_), now);
   }
 }
 
-logging::Message OperatorLog::no_leader_message(Duration duration) const {
+logging::Message OperatorLog::no_leader_message(const kv::StatusResponse& status,
+                                                Duration duration) const {
   const std::vector<NodeId> voters = members_.voters();
   std::vector<NodeId> unreachable;
   for (const NodeId& voter : voters) {
@@ -405,10 +406,18 @@ logging::Message OperatorLog::no_leader_message(Duration duration) const {
       unreachable.push_back(voter);
     }
   }
+  std::string hint;
+  if (status.is_majority_rolled_back) {
+    hint = fmt::format("a majority was rolled back: {}", survivor_advice);
+  } else if (status.is_rolled_back) {
+    hint = fmt::format("if all voters run and reach each other, a majority was rolled back: {}",
+                       survivor_advice);
+  }
   return logging::explained("no leader; writes are unavailable on this node",
                             {{"duration", format_duration(round_duration(duration))},
                              {"quorum", fmt::format("{}/{}", voters.size() / 2 + 1, voters.size())},
-                             {"unreachable", nodes_field(unreachable)}});
+                             {"unreachable", nodes_field(unreachable)},
+                             {"hint", hint}});
 }
 
 // A stall is logged only once, because a node can run indefinitely without a receiver for its

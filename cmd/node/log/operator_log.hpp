@@ -141,7 +141,7 @@ class OperatorLog {
   void check_leader(const kv::StatusResponse& status, Instant now);
   void check_disk(const StatusSample& sample, Instant now);
   void check_event_delivery(const std::optional<EventStall>& stall, Instant now);
-  logging::Message no_leader_message(Duration duration) const;
+  logging::Message no_leader_message(const kv::StatusResponse& status, Duration duration) const;
 
   NodeId self_;
   Thresholds thresholds_;

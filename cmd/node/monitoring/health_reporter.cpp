@@ -266,6 +266,7 @@ void HealthReporter::update_state(const Inputs& inputs, health::MemberReport& re
   report.service = status.service;
   report.apply_wait_us = status.apply_wait.count();
   report.is_rolled_back = status.is_rolled_back;
+  report.is_majority_rolled_back = status.is_majority_rolled_back;
   report.time_us = inputs.now.wall.time_since_epoch().count();
   report.uptime_us = (now - started_at_).count();
   report.running_us = (now - running_since_).count();

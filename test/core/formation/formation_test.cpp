@@ -259,6 +259,15 @@ TEST_CASE("of two members with equal logs that are forced at once, only one goes
   CHECK(decide("b", "a") == Rule::await_log);
 }
 
+TEST_CASE("a report has what its node knows of rollbacks, unless that node runs 0.3.0") {
+  std::string body =
+      encode_report({.node = {"a"}, .is_rolled_back = true, .is_majority_rolled_back = true});
+  CHECK(decode_report(body).value().is_rolled_back);
+  CHECK(decode_report(body).value().is_majority_rolled_back);
+  body.resize(body.size() - 2);
+  CHECK_FALSE(decode_report(body).value().is_majority_rolled_back);
+}
+
 TEST_CASE("a report does not reveal the hash key") {
   const Report report{
       .node = {"a"}, .cluster = {"new"}, .configuration = {.members = {}, .hash_key = {1, 2}}};

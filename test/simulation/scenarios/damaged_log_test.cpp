@@ -60,15 +60,15 @@ struct StoppedMember {
   raft::RecoveredLog content;
 };
 
-bool grants_unanimous_vote(Incarnation damaged, Incarnation readmitted) {
+bool grants_vote_after_repair(Incarnation readmitted) {
   Configuration members = three_voters();
   members.members[{"n0"}].min_incarnation = readmitted;
   replica::RecoveredState stored;
   formation::append_first_entries(stored, members);
   stored.lost_incarnation = {9};
-  stored.damaged_incarnation = damaged;
+  stored.damaged_incarnation = {9};
   replica::TestServer server(std::move(stored));
-  const raft::VoteRequest request{.last_index = {5}, .last_term = {2}, .unanimous = true};
+  const raft::VoteRequest request{.last_index = {5}, .last_term = {2}};
   const raft::Message message{{"n1"}, {"n0"}, {{1}, 1}, {}, {3}, request};
   const replica::Effects out =
       server.step(replica::start_time, raft::ReceivedMessage{message, {42}});
@@ -77,11 +77,10 @@ bool grants_unanimous_vote(Incarnation damaged, Incarnation readmitted) {
 
 }  // namespace
 
-TEST_CASE("D18: a member with a repaired log abstains even from a unanimous election") {
-  CHECK(grants_unanimous_vote({}, {}));
-  CHECK_FALSE(grants_unanimous_vote({9}, {}));
-  CHECK_FALSE(grants_unanimous_vote({9}, {9}));
-  CHECK(grants_unanimous_vote({5}, {6}));  // A later rollback is an ordinary one.
+TEST_CASE("D18: a member with a repaired log abstains until it is readmitted") {
+  CHECK_FALSE(grants_vote_after_repair({}));
+  CHECK_FALSE(grants_vote_after_repair({9}));
+  CHECK(grants_vote_after_repair({10}));
 }
 
 TEST_CASE("D18: a damaged log is given up only for a leader with a quorum of the other voters") {

@@ -315,8 +315,15 @@ def force_this_member(cluster, advice):
 
 
 @for_the_cluster
-def force_one_member(cluster, advice):
-    force_this_member(cluster, advice)
+def choose_the_survivor(cluster, advice):
+    """Follows that section of the guide: after a rollback, the keys in the exports decide."""
+    advice.says('stop all members, and then follow "Choosing the survivor"')
+    cluster.stop()
+
+    def exported_keys(member):
+        cluster.shell(f"graftd export {member.directory} {member.name}.backup")
+        return len(cluster.shell(f"graftd client ls -from {member.name}.backup").splitlines())
+    force(cluster, max(cluster.members, key=exported_keys), cluster.force_flag)
 
 
 def force_a_former_member(cluster, advice):

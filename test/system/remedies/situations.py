@@ -395,6 +395,31 @@ def no_intact_quorum(cluster):
     return Advice(leader)
 
 
+def rolled_back_majority(cluster):
+    """Two members return to copies from before their last start, and only the third has the latest writes."""
+    *restored, intact = cluster.form()
+    for member in restored:
+        keep_copy(member)
+        member.boot().write()
+    cluster.write_to_all()
+    cluster.shell(f"graftd client leader transfer {intact.name}")  # The leader records the starts of all members.
+    cluster.write_to_all()
+    cluster.stop()
+    intact.boot()
+    for member in restored:
+        roll_back(member).boot()
+    Advice(intact).read("no quorum with intact data remains")
+    return Advice(intact)
+
+
+def forced_beside_a_rolled_back_majority(cluster):
+    advice = rolled_back_majority(cluster)
+    for member in cluster.others(advice.member):
+        Advice(member).read("data directory is an older copy")
+    advice.member.boot(cluster.force_flag)
+    return advice
+
+
 def wiped_founder_took_writes(cluster):
     first = cluster.form()[0]
     cluster.stop()

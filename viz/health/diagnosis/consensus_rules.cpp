@@ -60,6 +60,18 @@ bool has_disruptive_fault(const Evaluation& evaluation) {
   return false;
 }
 
+// A member whose disk has lost fsynced writes is the only one that knows of that.
+bool is_majority_rolled_back(const Evaluation& evaluation, std::size_t voters) {
+  std::size_t rolled_back = 0;
+  for (const auto& [id, report] : evaluation.current()) {
+    if (report->is_majority_rolled_back) {
+      return true;
+    }
+    rolled_back += report->is_voter() && report->is_rolled_back ? 1U : 0U;
+  }
+  return 2 * rolled_back >= voters;
+}
+
 }  // namespace
 
 // The finding covers only the voters that report, because the others may have a leader behind
@@ -113,6 +125,12 @@ void check_quorum(Evaluation& evaluation) {
        .sample = fmt::format("leaderless_us={}", duration_us)},
       duration_us,
       duration_us);
+  if (is_majority_rolled_back(evaluation, voters)) {
+    finding.explanation =
+        "No leader is elected, because a majority was rolled back to older disks.";
+    finding.advice = fmt::format("To go on, {}.", survivor_advice);
+    return;
+  }
   if (2 * std::max(members.size(), reached) <= voters) {
     finding.advice = missing_voters_advice;
     if (std::ranges::any_of(members, [&](const std::string& id) {

@@ -1,6 +1,7 @@
 #include "test/simulation/simulator/formation/simulation.hpp"
 
 #include "test/simulation/simulator/formation/operator.hpp"
+#include "test/simulation/simulator/formation/rollback.hpp"
 #include "viz/raft/sim/violation.hpp"
 
 #include <fmt/format.h>
@@ -38,7 +39,7 @@ class Episodes {
                                      &Episodes::lose_quorum_after_force,
                                      &Episodes::start_copy_from_before_force,
                                      &Episodes::start_abandoned_force,
-                                     &Episodes::restore_cold_copies,
+                                     &Episodes::roll_back,
                                      &Episodes::diverge,
                                      &Episodes::start_clone,
                                      &Episodes::restart_with_cached_dns,
@@ -396,22 +397,7 @@ class Episodes {
     world_.history.must_stay.clear();
   }
 
-  void restore_cold_copies() {
-    std::vector<std::pair<Machine*, Directory>> copies;
-    std::vector<std::size_t> key_counts;
-    for (Machine* machine : shuffled()) {
-      world_.stop(*machine);
-      key_counts.push_back(world_.history.clusters.at(machine->cluster).keys.size());
-      copies.emplace_back(machine, world_.copy_directory(*machine));
-      operator_.settle();
-    }
-    stop_all();
-    for (const auto& [machine, copy] : copies) {
-      world_.install(*machine, copy);
-    }
-    // The last copy has at least the writes that preceded the copy before it.
-    world_.history.clusters.at(members_[0]->cluster).keys.resize(key_counts[copies.size() - 2]);
-  }
+  void roll_back() { roll_back_majority(world_, operator_, shuffled()); }
 
   // A majority is rolled back to copies that were taken while it ran.
   void diverge() {

@@ -10,10 +10,10 @@
 //
 // A seed chooses how the nodes are configured (--initial-cluster, -peers or -join), how many there
 // are, and a few *episodes*: disagreeing member lists, emptied directories, a removal, a restore, a
-// force, a conversion, copies or a move. Processes crash and the network is partitioned in between.
-// After each episode the faults end, and an operator does what the nodes' messages say. All nodes
-// must then serve in one cluster, which has every write that it has acknowledged. History checks
-// each step: no second cluster accepts writes, and no acknowledged write is discarded.
+// force, a conversion, a rollback, copies or a move. Processes crash and the network is partitioned
+// in between. After each episode the faults end, and an operator does what the nodes' messages say.
+// All nodes must then serve in one cluster, which has every write that it has acknowledged. History
+// checks each step: no second cluster accepts writes, and no acknowledged write is discarded.
 
 namespace graftd::sim::life_cycle {
 

@@ -4,6 +4,7 @@ import itertools
 import os
 import pathlib
 import random
+import re
 import shutil
 import signal
 import socket
@@ -212,7 +213,7 @@ class RolledBackDisks(unittest.TestCase):
             node.process.send_signal(signal.SIGCONT)
         self.check_rollback(copy)
 
-    def test_M20_a_cluster_restored_from_copies_taken_in_turn_serves_the_last_copy(self):
+    def test_M20_a_cluster_restored_from_copies_taken_in_turn_stops_until_one_is_forced(self):
         with Cluster(3) as cluster:
             cluster.start()
             for node in cluster.nodes:
@@ -228,10 +229,20 @@ class RolledBackDisks(unittest.TestCase):
                 shutil.move(node.directory + "-kept", node.directory)
             for node in cluster.nodes:
                 node.start()
+            wait_until("the cause and the advice in the first line", lambda: re.match(
+                rb".*a majority was rolled back.*stop all members.*Choosing the survivor",
+                cluster.client("status").stdout))
+            for node in cluster.nodes:
+                wait_until("the advice", lambda: re.search("no leader;.*Choosing the survivor", node.stderr()))
+            survivor = cluster.nodes[2]
+            survivor.kill()
+            survivor.start("-force-new-cluster")
+            self.assertEqual(survivor.process.wait(15), 4)
+            self.assertRegex(survivor.stderr(), "cannot start.*a majority was rolled back.*Choosing the survivor")
+            for node in cluster.nodes:
+                node.kill()
+            survivor.start("-force-new-cluster")
             self.assertEqual(cluster.wait_leader().get("copied").json(), {"copied": "node2"})
-            cluster.wait_caught_up()
-            self.assertEqual(cluster.wait_leader().put("a", "1").status, 200)
-            cluster.wait_voters(3)
 
     def test_M25_a_diverged_member_exits_and_keeps_its_data(self):
         """A rolled-back and a lagging member form a majority that lacks writes the leader has committed."""

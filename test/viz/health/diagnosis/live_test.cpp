@@ -452,6 +452,28 @@ TEST_CASE_FIXTURE(ThreeReports, "a quorum is lost only once an election is overd
   CHECK(diagnose(reports).empty());
 }
 
+TEST_CASE_FIXTURE(ThreeReports, "a rolled-back majority is named instead of the network") {
+  for (MemberReport* report : {&a, &b, &c}) {
+    report->leader = "";
+    report->role = "follower";
+    report->leaderless_us = threshold::election_us;
+  }
+  a.is_rolled_back = true;
+  REQUIRE(verdict_of({a, b, c}).details.contains("Check the network"));
+  std::vector<MemberReport> reports;
+  SUBCASE("only the witness reports") {
+    c.is_majority_rolled_back = true;
+    reports = {c};
+  }
+  SUBCASE("each knows only of itself") {
+    b.is_rolled_back = true;
+    reports = {a, b, c};
+  }
+  CHECK(headline_of(reports).contains("a majority was rolled back"));
+  CHECK(verdict_of(reports).details.contains("Choosing the survivor"));
+  CHECK_FALSE(verdict_of(reports).details.contains("network"));
+}
+
 TEST_CASE_FIXTURE(ThreeReports, "a starved member is not blamed on its disk or its network") {
   a.starved_seconds = 9;
   a.fsyncs = 10;
