@@ -80,12 +80,12 @@ void Monitor::log(raft::StepContext& ctx,
 // ---- The condition of this member ----
 
 bool Monitor::compares() const {
-  return interval_ > Duration{} && !raft_.committed_configuration().members.empty();
+  return interval_ > Duration{} && !raft_.state().committed_configuration().members.empty();
 }
 
 std::size_t Monitor::other_intact_voters() const {
   return static_cast<std::size_t>(std::ranges::count_if(intact_voters_, [&](const NodeId& voter) {
-    return compares() && voter != self_ && raft_.configuration().is_voter(voter);
+    return compares() && voter != self_ && raft_.state().configuration().is_voter(voter);
   }));
 }
 
@@ -97,7 +97,7 @@ Condition Monitor::impaired_condition() const {
                               (missing_values_ == MissingValues::needed && can_be_replaced());
   if (has(Fault::memory) || needs_snapshot) {
     const bool is_spare =
-        other_intact_voters() >= raft::quorum_size(raft_.configuration().voters().size());
+        other_intact_voters() >= raft::quorum_size(raft_.state().configuration().voters().size());
     if (record_.repairs_in_a_row >= repairs_in_a_row_max && is_spare) {
       return Condition::excluded;
     }
@@ -111,7 +111,8 @@ Condition Monitor::impaired_condition() const {
 
 // A member that would decline the leadership must not count as a replacement.
 Condition Monitor::reported_condition() const {
-  const bool can_lead = raft_.disk_space() == DiskSpace::enough && !raft_.is_rolled_back();
+  const bool can_lead =
+      raft_.state().disk.space() == DiskSpace::enough && !raft_.state().is_rolled_back();
   return std::max(condition(), can_lead ? Condition::intact : Condition::degraded);
 }
 
@@ -251,9 +252,9 @@ void Monitor::begin_leading(Instant now) {
 
 void Monitor::report_to_leader(raft::StepContext& ctx) {
   owes_report_ = false;
-  if (compares() && !raft_.is_leader() && raft_.leader()) {
+  if (compares() && !raft_.state().is_leader() && raft_.state().leader) {
     send(ctx,
-         *raft_.leader(),
+         *raft_.state().leader,
          {.condition = reported_condition(),
           .digests = comparison_.recent(/*only_own=*/true),
           .lacks_state = has(Fault::unreadable) || has(Fault::outvoted),
@@ -266,7 +267,7 @@ void Monitor::advance(raft::StepContext& ctx, bool has_alarm) {
     enter(ctx, condition());
   }
   if (record_.incident.is_open() && faults_.empty() && condition() == Condition::intact &&
-      !raft_.is_rolled_back()) {
+      !raft_.state().is_rolled_back()) {
     close_incident(ctx);
   }
   using enum raft::Raft::Takeover;
@@ -275,7 +276,7 @@ void Monitor::advance(raft::StepContext& ctx, bool has_alarm) {
   } else {
     raft_.set_takeover(never);
   }
-  if (!raft_.is_leader() || !compares()) {
+  if (!raft_.state().is_leader() || !compares()) {
     is_leading_ = false;
   } else if (!is_leading_) {
     begin_leading(ctx.now.mono);
@@ -284,11 +285,13 @@ void Monitor::advance(raft::StepContext& ctx, bool has_alarm) {
     lead(ctx, has_alarm);
   }
   // A leader with missing values sends no snapshots.
-  const bool is_in_the_way =
-      is_leading_ && condition() == Condition::degraded && !raft_.peers_awaiting_snapshot().empty();
+  const bool is_in_the_way = is_leading_ && condition() == Condition::degraded &&
+                             !raft_.state().peers_awaiting_snapshot().empty();
   // A disputed leader may be unable to commit its own removal, because it completes no snapshot.
-  const bool is_unfit = !may_serve() || (is_disputed() && !raft_.configuration().is_voter(self_));
-  if (raft_.is_leader() && (is_unfit || is_in_the_way) && !raft_.is_transferring()) {
+  const bool is_unfit =
+      !may_serve() || (is_disputed() && !raft_.state().configuration().is_voter(self_));
+  if (raft_.state().is_leader() && (is_unfit || is_in_the_way) &&
+      !raft_.state().is_transferring()) {
     hand_over(ctx);
   }
   if (owes_report_) {
@@ -321,18 +324,19 @@ IntegrityStatus Monitor::status() const {
 
 // Checks are not traced, because they are no part of Raft.
 void Monitor::send(raft::StepContext& ctx, const NodeId& to, const Check& check) {
-  ctx.out.messages.push_back(raft_.make_message(ctx, to, raft::StateCheck{encode_check(check)}));
+  raft_.send_message(ctx, to, raft::StateCheck{encode_check(check)});
 }
 
 void Monitor::on_check(raft::StepContext& ctx, const raft::Message& message, const Check& check) {
-  const bool is_report = raft_.progress_of(message.from) != nullptr;
-  if (message.term != raft_.term() || (!is_report && raft_.leader() != message.from)) {
+  const bool is_report = raft_.state().progress_of(message.from) != nullptr;
+  if (message.term != raft_.state().term() ||
+      (!is_report && raft_.state().leader != message.from)) {
     return;
   }
   for (const auto& [index, digests] : check.digests) {
     for (const auto& [member, digest] : digests) {
       if (is_report ? member == message.from
-                    : member != self_ && raft_.configuration().contains(member)) {
+                    : member != self_ && raft_.state().configuration().contains(member)) {
         comparison_.add(index, member, digest, ctx.now);
       }
     }
@@ -360,7 +364,7 @@ void Monitor::on_digest(raft::StepContext& ctx, Index index, const StateDigest& 
 
 void Monitor::forget_replaced_opponents() {
   for (const auto& [name, opponent] : record_.opponents) {
-    const Member* member = raft_.configuration().find(name);
+    const Member* member = raft_.state().configuration().find(name);
     if (member != nullptr && opponent.storage_id.value != 0 &&
         member->storage_id != opponent.storage_id) {
       comparison_.forget(name);
@@ -376,7 +380,7 @@ void Monitor::save_opponents(raft::StepContext& ctx) {
   }
   record_.opponents.clear();
   for (const auto& [name, index] : comparison_.differences()) {
-    record_.opponents[name] = {raft_.configuration().members.at(name).storage_id, index};
+    record_.opponents[name] = {raft_.state().configuration().members.at(name).storage_id, index};
   }
   save(ctx);
 }
@@ -395,7 +399,7 @@ void Monitor::on_confirmed(raft::StepContext& ctx, Timestamps taken_at) {
 void Monitor::evaluate(raft::StepContext& ctx) {
   using enum Comparison::Verdict::Kind;
   forget_replaced_opponents();
-  const Comparison::Verdict verdict = comparison_.evaluate(raft_.configuration().voters());
+  const Comparison::Verdict verdict = comparison_.evaluate(raft_.state().configuration().voters());
   save_opponents(ctx);
   // An older split may include a digest that its member has since withdrawn.
   split_at_ =
@@ -442,14 +446,14 @@ Condition Monitor::condition_of(const NodeId& peer) const {
 }
 
 void Monitor::find_intact_voters(Instant now) {
-  intact_voters_ = raft_.configuration().voters();
+  intact_voters_ = raft_.state().configuration().voters();
   std::erase_if(intact_voters_, [&](const NodeId& voter) {
     if (voter == self_) {
       return condition() != Condition::intact;
     }
     return condition_of(voter) != Condition::intact ||
-           raft_.progress_of(voter)->state() == raft::Progress::State::snapshot ||
-           (!raft_.is_recently_active(voter, now) && now >= leading_since_ + interval_);
+           raft_.state().progress_of(voter)->state() == raft::Progress::State::snapshot ||
+           (!raft_.state().is_recently_active(voter, now) && now >= leading_since_ + interval_);
   });
 }
 
@@ -458,8 +462,8 @@ void Monitor::lead(raft::StepContext& ctx, bool has_alarm) {
   evaluate(ctx);
   track_dispute(ctx);
   // As in etcd, an alarm without a majority names no member.
-  if (split_at_ > alarm_index_ && !has_alarm && !raft_.is_transferring() &&
-      raft_.disk_space() != DiskSpace::none) {
+  if (split_at_ > alarm_index_ && !has_alarm && !raft_.state().is_transferring() &&
+      raft_.state().disk.space() != DiskSpace::none) {
     alarm_index_ =
         raft_.propose(ctx, kv::encode_command(kv::SetAlarm{{kv::AlarmType::corrupt}, true}), "")
             .index;
@@ -467,9 +471,9 @@ void Monitor::lead(raft::StepContext& ctx, bool has_alarm) {
   find_intact_voters(ctx.now.mono);
   const Check check{condition(),
                     comparison_.recent(/*only_own=*/false),
-                    raft_.log().last_index(),
+                    raft_.state().log.last_index(),
                     intact_voters_};
-  for (const auto& [member, details] : raft_.configuration().members) {
+  for (const auto& [member, details] : raft_.state().configuration().members) {
     if (member != self_) {
       send(ctx, member, check);
     }
@@ -487,9 +491,9 @@ void Monitor::hand_over(raft::StepContext& ctx) {
       condition() == Condition::degraded ? Condition::intact : Condition::degraded;
   std::set<std::tuple<Condition, bool, NodeId>> candidates;
   for (const auto& [peer, report] : reports_) {
-    if (report.condition <= worst && raft_.configuration().is_voter(peer) &&
-        raft_.is_recently_active(peer, ctx.now.mono) &&
-        raft_.progress_of(peer)->state() != raft::Progress::State::snapshot) {
+    if (report.condition <= worst && raft_.state().configuration().is_voter(peer) &&
+        raft_.state().is_recently_active(peer, ctx.now.mono) &&
+        raft_.state().progress_of(peer)->state() != raft::Progress::State::snapshot) {
       candidates.emplace(report.condition, peer <= last_successor_, peer);
     }
   }
@@ -500,14 +504,15 @@ void Monitor::hand_over(raft::StepContext& ctx) {
 }
 
 std::vector<NodeId> Monitor::snapshot_receivers() const {
-  if (!raft_.is_leader() || condition() != Condition::intact) {
+  if (!raft_.state().is_leader() || condition() != Condition::intact) {
     return {};
   }
-  std::vector<NodeId> peers = raft_.peers_awaiting_snapshot();
+  std::vector<NodeId> peers = raft_.state().peers_awaiting_snapshot();
   for (const auto& [peer, report] : reports_) {
     if (report.condition == Condition::excluded) {
       std::erase(peers, peer);
-    } else if (report.condition == Condition::repairing && raft_.progress_of(peer) != nullptr) {
+    } else if (report.condition == Condition::repairing &&
+               raft_.state().progress_of(peer) != nullptr) {
       peers.push_back(peer);
     }
   }
@@ -519,7 +524,7 @@ bool Monitor::vouch_for(const NodeId& peer, Index index, Instant since, Instant 
     return true;
   }
   find_intact_voters(now);
-  const std::vector<NodeId> voters = raft_.configuration().voters();
+  const std::vector<NodeId> voters = raft_.state().configuration().voters();
   const std::size_t needed = std::max<std::size_t>(2, raft::quorum_size(voters.size()));
   if (is_disputed() ||
       (other_intact_voters() + 1 >= needed && now - since <= confirmation_rounds_max * interval_)) {
@@ -528,10 +533,10 @@ bool Monitor::vouch_for(const NodeId& peer, Index index, Instant since, Instant 
   const auto could_compare = [&](const NodeId& voter) {
     return voter == self_ ||
            (condition_of(voter) != Condition::repairing &&
-            raft_.progress_of(voter)->state() != raft::Progress::State::snapshot) ||
-           !raft_.is_recently_active(voter, now);
+            raft_.state().progress_of(voter)->state() != raft::Progress::State::snapshot) ||
+           !raft_.state().is_recently_active(voter, now);
   };
-  const raft::Progress& progress = *raft_.progress_of(peer);
+  const raft::Progress& progress = *raft_.state().progress_of(peer);
   const bool stores_entries =
       progress.state() != raft::Progress::State::snapshot && progress.write_rate > 0;
   const Index decided_at = reports_.contains(peer) ? reports_.at(peer).decided_at : Index{};

@@ -175,7 +175,7 @@ class Monitor {
   bool must_reload_ = false;
   Condition entered_ = Condition::intact;  // The condition at the latest advance().
   Comparison comparison_;
-  std::vector<NodeId> intact_voters_ = raft_.configuration().voters();
+  std::vector<NodeId> intact_voters_ = raft_.state().configuration().voters();
   bool owes_report_ = false;
   Index decided_at_;
   bool is_leader_wrong_ = false;

@@ -68,6 +68,13 @@ bool Progress::on_rejected(Index prev, Index hint, std::uint64_t request_round) 
   return true;
 }
 
+bool Progress::is_responsive(Instant now, const Options& options) const {
+  constexpr Duration window_min = std::chrono::milliseconds(500);
+  const Duration window =
+      std::min(options.election_timeout, std::max(window_min, 3 * options.heartbeat_interval));
+  return was_active_within(now, window) && !link_broken;
+}
+
 void Progress::quarantine() {
   quarantined_ = true;
   match_ = {};

@@ -100,6 +100,15 @@ class Progress {
   // heartbeat itself takes its place.
   void allow_probe();
 
+  // Returns true if the follower has replied less than `window` ago.
+  bool was_active_within(Instant now, Duration window) const {
+    return last_contact && now - *last_contact < window;
+  }
+
+  // Returns true if the follower has replied within three heartbeat intervals (at least 500 ms, at
+  // most an election timeout), and its connection has not broken since.
+  bool is_responsive(Instant now, const Options& options) const;
+
   // Returns the longest disk wait that the follower has recently reported with WriteInProgress, or
   // 0 if that report is 10 s old or more.
   Duration recent_slowest_write(Instant now) const {

@@ -14,22 +14,22 @@ namespace graftd::raft {
 
 std::uint64_t Raft::request_read(StepContext& ctx, const std::string& op_id) {
   batch_cause_ = recorder_.cause();
-  if (recorder_.is_full_trace() && is_leader()) {
-    recorder_.record(ctx, event::ReadIndex{.op = op_id, .index = commit_, .acks = {}});
+  if (recorder_.is_full_trace() && state_.is_leader()) {
+    recorder_.record(ctx, event::ReadIndex{.op = op_id, .index = state_.commit_index, .acks = {}});
   }
   ++last_read_;
   return last_read_;
 }
 
 void Raft::add_confirmed_reads(std::uint64_t last_read, Index index) {
-  if (last_read > last_confirmed_.last_read) {
-    last_confirmed_ = {last_read, index};
+  if (last_read > state_.last_confirmed.last_read) {
+    state_.last_confirmed = {last_read, index};
     last_requested_read_ = std::max(last_requested_read_, last_read);
-    confirmed_reads_.push_back(last_confirmed_);
+    confirmed_reads_.push_back(state_.last_confirmed);
   }
 }
 
-std::vector<Raft::ConfirmedReads> Raft::drain_confirmed_reads() {
+std::vector<ConfirmedReads> Raft::drain_confirmed_reads() {
   return std::exchange(confirmed_reads_, {});
 }
 
@@ -39,7 +39,7 @@ std::vector<Raft::ConfirmedReads> Raft::drain_confirmed_reads() {
 void Raft::on_read_request(StepContext& ctx,
                            const Message& message,
                            const ReadIndexRequest& request) {
-  if (progress_of(message.from) == nullptr) {
+  if (state_.progress_of(message.from) == nullptr) {
     return;
   }
   auto& queued = leader_state().queued_peer_reads[message.from];
@@ -48,7 +48,7 @@ void Raft::on_read_request(StepContext& ctx,
   if (recorder_.is_full_trace()) {
     recorder_.record(ctx,
                      event::ReadIndex{.op = recorder_.format_message_id(message.from, message.id),
-                                      .index = commit_,
+                                      .index = state_.commit_index,
                                       .acks = {}});
   }
 }
@@ -56,8 +56,8 @@ void Raft::on_read_request(StepContext& ctx,
 // Until its no-op entry is committed, a leader's commit index may be outdated. A read at that index
 // could miss a write that the previous leader has acknowledged.
 bool Raft::can_start_read_round() const {
-  return has_committed_in_term() && !leader_state().active_read_round &&
-         (last_requested_read_ < last_read_ || !leader_state().queued_peer_reads.empty());
+  return state_.has_committed_in_term() && !state_.leader_state().active_read_round &&
+         (last_requested_read_ < last_read_ || !state_.leader_state().queued_peer_reads.empty());
 }
 
 void Raft::start_read_round(StepContext& ctx) {
@@ -66,7 +66,7 @@ void Raft::start_read_round(StepContext& ctx) {
   }
   Leader& leader = leader_state();
   leader.active_read_round = ReadRound{.number = ++leader.round,
-                                       .index = commit_,
+                                       .index = state_.commit_index,
                                        .last_read = last_read_,
                                        .peer_reads = std::exchange(leader.queued_peer_reads, {})};
   last_requested_read_ = last_read_;
@@ -81,14 +81,14 @@ void Raft::start_read_round(StepContext& ctx) {
 void Raft::send_heartbeats_to_quorum(StepContext& ctx) {
   std::size_t voters = 0;
   std::size_t nearest = 0;
-  for_each_voter([&](const Progress* peer) {
+  state_.for_each_voter([&](const Progress* peer) {
     ++voters;
     nearest += peer == nullptr || (peer->confirmed_last_read && !peer->link_broken) ? 1 : 0;
   });
   const bool asks_all = leader_state().next_read_asks_all || nearest < quorum_size(voters);
   leader_state().next_read_asks_all = false;
   for (auto& [peer, progress] : leader_state().peers) {
-    if (configuration().is_voter(peer) && (asks_all || progress.confirmed_last_read)) {
+    if (state_.configuration().is_voter(peer) && (asks_all || progress.confirmed_last_read)) {
       send_heartbeat(ctx, peer, progress);
     }
   }
@@ -98,13 +98,13 @@ void Raft::send_heartbeats_to_quorum(StepContext& ctx) {
 // earlier terms have already been dropped. A reply that was sent before a read arrived does not
 // prove that this server was still the leader then.
 void Raft::confirm_reads(StepContext& ctx) {
-  if (!is_leader() || !leader_state().active_read_round) {
+  if (!state_.is_leader() || !leader_state().active_read_round) {
     return;
   }
   Leader& leader = leader_state();
   std::vector<std::uint64_t> rounds;
-  rounds.reserve(configuration().members.size());
-  for_each_voter([&](const Progress* peer) {
+  rounds.reserve(state_.configuration().members.size());
+  state_.for_each_voter([&](const Progress* peer) {
     rounds.push_back(peer == nullptr ? leader.round : peer->quorum_round());
   });
   if (majority_round(std::move(rounds)) < leader.active_read_round->number) {
@@ -128,7 +128,7 @@ void Raft::confirm_reads(StepContext& ctx) {
 // ---- On a follower or learner ----
 
 bool Raft::can_send_read_request() const {
-  return last_requested_read_ < last_read_ && leader_ && last_leader_contact_;
+  return last_requested_read_ < last_read_ && state_.leader && state_.last_leader_contact;
 }
 
 // A read does not wait for the reply to an earlier request, which cannot confirm it anyway.
@@ -139,12 +139,12 @@ void Raft::send_read_request(StepContext& ctx) {
   recorder_.begin_step(std::exchange(batch_cause_, 0));
   last_requested_read_ = last_read_;
   read_requested_at_ = ctx.now.mono;
-  send(ctx, *leader_, ReadIndexRequest{last_read_}, Delivery::immediate);
+  send(ctx, *state_.leader, ReadIndexRequest{last_read_}, Delivery::immediate);
 }
 
 void Raft::repeat_overdue_read_request(Instant now) {
   if (now - read_requested_at_ >= options_.heartbeat_interval) {
-    last_requested_read_ = last_confirmed_.last_read;
+    last_requested_read_ = state_.last_confirmed.last_read;
   }
 }
 
@@ -154,12 +154,14 @@ void Raft::on_read_reply(StepContext& ctx, const Message& message, const ReadInd
   if (reply.incarnation != incarnation_) {
     return;
   }
-  if (is_leader() || leader_ != message.from || reply.last_read > last_read_) {
+  if (state_.is_leader() || state_.leader != message.from || reply.last_read > last_read_) {
     return;
   }
   // The leader's entries from the read index on have the current term. A server that has committed
   // other entries there has diverged (see disputed_index()), and its state is not the cluster's.
-  if (disputed_index() != Index{} || (reply.index <= commit_ && log_.term_at(commit_) != term())) {
+  if (state_.disputed_index() != Index{} ||
+      (reply.index <= state_.commit_index &&
+       state_.log.term_at(state_.commit_index) != state_.term())) {
     return;
   }
   learn_commit(ctx, reply.index);

@@ -13,7 +13,7 @@ namespace graftd::raft {
 
 // A server with a full disk stays silent, so that another server can become the leader. A notice
 // of a rolled-back server could confirm a read before the leader has learned of the rollback.
-bool Raft::may_send_notices() const { return !disk_.is_full() && !is_rolled_back(); }
+bool Raft::may_send_notices() const { return !state_.disk.is_full() && !state_.is_rolled_back(); }
 
 void Raft::report_pending_request(StepContext& ctx, const NodeId& leader) {
   if (may_send_notices()) {
@@ -23,14 +23,15 @@ void Raft::report_pending_request(StepContext& ctx, const NodeId& leader) {
 
 // Keeps the candidate waiting while this server's vote is being written.
 void Raft::report_pending_vote(StepContext& ctx) {
-  const std::optional<Instant> due = disk_.vote_notice_due();
+  const std::optional<Instant> due = state_.disk.vote_notice_due();
   if (!due || ctx.now.mono < *due) {
     return;
   }
-  if (leader_) {
-    disk_.cancel_vote_notices();
-  } else if (const std::optional<WriteInProgress> notice = disk_.take_vote_notice(ctx.now.mono)) {
-    send(ctx, *hard_state_.vote, *notice, Delivery::immediate);
+  if (state_.leader) {
+    state_.disk.cancel_vote_notices();
+  } else if (const std::optional<WriteInProgress> notice =
+                 state_.disk.take_vote_notice(ctx.now.mono)) {
+    send(ctx, *state_.hard_state.vote, *notice, Delivery::immediate);
   }
 }
 
@@ -40,7 +41,8 @@ void Raft::report_pending_reply(StepContext& ctx, const NodeId& leader, const Ap
     return;
   }
   const std::uint64_t round = reply.accepted ? reply.round : 0;
-  if (const std::optional<WriteInProgress> notice = disk_.take_reply_notice(ctx.now.mono, round)) {
+  if (const std::optional<WriteInProgress> notice =
+          state_.disk.take_reply_notice(ctx.now.mono, round)) {
     send(ctx, leader, *notice, Delivery::immediate);
   }
 }
@@ -50,7 +52,8 @@ void Raft::report_pending_reply(StepContext& ctx, const NodeId& leader, const Ap
 void Raft::on_write_in_progress(StepContext& ctx,
                                 const Message& message,
                                 const WriteInProgress& notice) {
-  if (std::holds_alternative<Candidate>(role_) && configuration().is_voter(message.from)) {
+  if (std::holds_alternative<Candidate>(state_.role_state) &&
+      state_.configuration().is_voter(message.from)) {
     reset_election_timer(ctx.now.mono);
   }
   Progress* progress = mark_contact(ctx, message.from);
@@ -68,9 +71,9 @@ void Raft::on_write_in_progress(StepContext& ctx,
 // A vote request or a vote is sent only after this write, so the wait for the response starts here.
 // With a fast disk the difference does not matter.
 void Raft::on_hard_state_persisted(Instant now) {
-  const bool was_slow = disk_.is_hard_state_slow(now);
-  disk_.on_hard_state_persisted();
-  if (was_slow && !is_leader() && !last_leader_contact_) {
+  const bool was_slow = state_.disk.is_hard_state_slow(now);
+  state_.disk.on_hard_state_persisted();
+  if (was_slow && !state_.is_leader() && !state_.last_leader_contact) {
     reset_election_timer(now);
   }
 }
@@ -80,77 +83,29 @@ void Raft::on_hard_state_persisted(Instant now) {
 // A leader whose own disk hangs would keep its quorum forever. It stays if no faster quorum exists,
 // because an election would then only interrupt the service.
 bool Raft::must_yield_to_faster_disks(Instant now) const {
-  if (!disk_.is_stalled(now)) {
+  if (!state_.disk.is_stalled(now)) {
     return false;
   }
   std::size_t voters = 0;
   std::size_t faster = 0;
-  for_each_voter([&](const Progress* peer) {
+  state_.for_each_voter([&](const Progress* peer) {
     ++voters;
-    if (peer != nullptr && peer->last_contact &&
-        now - *peer->last_contact < leader_state().quorum_timeout &&
-        peer->recent_slowest_write(now) < disk_.write_wait(now) / 2) {
+    if (peer != nullptr && peer->was_active_within(now, state_.leader_state().quorum_timeout) &&
+        peer->recent_slowest_write(now) < state_.disk.write_wait(now) / 2) {
       ++faster;
     }
   });
   return faster >= quorum_size(voters);
 }
 
-DiskSpace Raft::quorum_disk_space(Instant now) const {
-  if (disk_.lacks_space() || std::ranges::none_of(leader_state().peers, [](const auto& peer) {
-        return peer.second.lacks_space;
-      })) {
-    return disk_.space();
-  }
-  std::size_t voters = 0;
-  std::size_t active = 0;
-  std::size_t with_space = 0;
-  for_each_voter([&](const Progress* peer) {
-    ++voters;
-    if (peer == nullptr ||
-        (peer->state() == Progress::State::replicate && peer->quorum_match() == peer->match() &&
-         peer->last_contact && now - *peer->last_contact < options_.election_timeout)) {
-      ++active;
-      with_space += peer != nullptr && peer->lacks_space ? 0 : 1;
-    }
-  });
-  return with_space < std::min(active, quorum_size(voters)) ? DiskSpace::low : DiskSpace::enough;
-}
-
-std::uint64_t Raft::sustainable_write_rate(Instant now, std::uint64_t minority_rate_min) const {
-  std::uint64_t rate = disk_.write_rate();
-  if (std::ranges::all_of(leader_state().peers, [](const auto& peer) {
-        return peer.second.write_rate == unlimited_rate;
-      })) {
-    return rate;
-  }
-  std::size_t voters = 0;
-  std::vector<std::uint64_t> rates;
-  for_each_voter([&](const Progress* peer) {
-    ++voters;
-    if (peer == nullptr) {
-      rates.push_back(disk_.write_rate());
-    } else if (peer->state() == Progress::State::replicate && peer->last_contact &&
-               now - *peer->last_contact < options_.election_timeout) {
-      rates.push_back(peer->write_rate);
-      if (peer->write_rate > 0) {
-        rate = std::min(rate, std::max(peer->write_rate, minority_rate_min));
-      }
-    }
-  });
-  std::ranges::sort(rates, std::greater());
-  const std::size_t needed = std::min(quorum_size(voters), rates.size());
-  return needed == 0 ? rate : std::min(rate, rates[needed - 1]);
-}
-
 // ---- Full disks ----
 
 void Raft::set_disk_space(StepContext& ctx, DiskSpace space) {
-  disk_.set_space(space);
-  if (space == DiskSpace::none && std::holds_alternative<PreCandidate>(role_)) {
+  state_.disk.set_space(space);
+  if (space == DiskSpace::none && std::holds_alternative<PreCandidate>(state_.role_state)) {
     become_follower(ctx, Reason::disk_full);
   }
-  if (is_leader()) {
+  if (state_.is_leader()) {
     leader_state().successor_search_due = ctx.now.mono;
     leader_state().tried_successors.clear();
     maybe_transfer_for_disk_space(ctx);
@@ -161,7 +116,7 @@ void Raft::set_disk_space(StepContext& ctx, DiskSpace space) {
 // so the voters are tried in turn, repeatedly. Requests wait during a transfer, so the pause
 // between attempts lets the leader serve reads.
 void Raft::maybe_transfer_for_disk_space(StepContext& ctx) {
-  if (!is_leader() || !disk_.lacks_space() || is_transferring() ||
+  if (!state_.is_leader() || !state_.disk.lacks_space() || state_.is_transferring() ||
       ctx.now.mono < leader_state().successor_search_due) {
     return;
   }

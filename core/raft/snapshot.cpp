@@ -17,25 +17,13 @@ constexpr std::uint64_t compaction_batch_max = 1024;
 
 }  // namespace
 
-SnapshotMetadata Raft::snapshot_metadata_at(Index applied) const {
-  const std::optional<Position> position = log_.position_at(applied);
-  ensure(position.has_value(), "the last applied entry is in the log or is its base");
-  const auto after = std::ranges::find_if(
-      configurations_, [&](const ConfigurationEntry& entry) { return entry.index > applied; });
-  ensure(after != configurations_.begin(), "the configuration at the last applied entry is known");
-  const ConfigurationEntry& active = *std::prev(after);
-  return {.position = *position,
-          .configuration_index = active.index,
-          .configuration = active.configuration};
-}
-
 // A local snapshot can finish after a newer one was installed, and must then be ignored, because
 // the snapshot position must never move backward.
 void Raft::on_snapshot_written(Position position) {
-  if (position.index > snapshot_.index) {
-    snapshot_ = position;
-    compact_to_ =
-        log_.compaction_limit(position.index, options_.trailing_logs, options_.trailing_bytes_max);
+  if (position.index > state_.snapshot_position.index) {
+    state_.snapshot_position = position;
+    compact_to_ = state_.log.compaction_limit(
+        position.index, options_.trailing_logs, options_.trailing_bytes_max);
   }
 }
 
@@ -44,47 +32,29 @@ void Raft::on_snapshot_written(Position position) {
 // forever.
 void Raft::compact(StepContext& ctx, std::optional<Index> needed_after) {
   Index to = compact_to_;
-  if (needed_after && log_.bytes() <= options_.follower_log_bytes_max()) {
+  if (needed_after && state_.log.bytes() <= options_.follower_log_bytes_max()) {
     to = std::min(to, *needed_after);
   }
-  if (to <= log_.base().index || ctx.out.write.compact_to) {
+  if (to <= state_.log.base().index || ctx.out.write.compact_to) {
     return;
   }
-  ensure(to <= snapshot_.index, "only entries that the snapshot on disk includes are compacted");
-  log_.compact(to, compaction_batch_max);
-  ctx.out.write.compact_to = log_.base();
+  ensure(to <= state_.snapshot_position.index,
+         "only entries that the snapshot on disk includes are compacted");
+  state_.log.compact(to, compaction_batch_max);
+  ctx.out.write.compact_to = state_.log.base();
   recorder_.record(ctx,
-                   event::LogCompact{.to = log_.base().index, .snapshot_index = snapshot_.index});
+                   event::LogCompact{.to = state_.log.base().index,
+                                     .snapshot_index = state_.snapshot_position.index});
 }
 
 void Raft::rewrite_log(StepContext& ctx) {
-  ctx.out.write.reset_to(log_.base());
-  ctx.out.write.entries = log_.slice(log_.base().index.next(), UINT64_MAX, UINT64_MAX);
-  ctx.out.write.hard_state = hard_state_;
+  ctx.out.write.reset_to(state_.log.base());
+  ctx.out.write.entries = state_.log.slice(state_.log.base().index.next(), UINT64_MAX, UINT64_MAX);
+  ctx.out.write.hard_state = state_.hard_state;
   ctx.out.write.replaces_files = true;
 }
 
 // ---- On the leader ----
-
-std::vector<NodeId> Raft::peers_awaiting_snapshot() const {
-  std::vector<NodeId> peers;
-  if (is_leader()) {
-    for (const auto& [id, progress] : leader_state().peers) {
-      if (progress.state() == Progress::State::snapshot) {
-        peers.push_back(id);
-      }
-    }
-  }
-  return peers;
-}
-
-// A snapshot holds only committed entries, so a chunk need not wait for this server's disk.
-void Raft::send_snapshot_chunk(StepContext& ctx,
-                               const NodeId& peer,
-                               InstallSnapshotRequest request) {
-  ensure(is_leader(), "only a leader sends snapshots");
-  send(ctx, peer, std::move(request), Delivery::immediate);
-}
 
 void Raft::on_snapshot_reply(StepContext& ctx,
                              const Message& message,
@@ -93,11 +63,11 @@ void Raft::on_snapshot_reply(StepContext& ctx,
   // A match beyond the commit index means that this server has restarted since it sent that
   // snapshot and has not relearned the commit index yet. Replies to later heartbeats report the
   // match again.
-  if (progress != nullptr && reply.match.value > 0 && reply.match <= commit_) {
+  if (progress != nullptr && reply.match.value > 0 && reply.match <= state_.commit_index) {
     progress->on_accepted(reply.match, message.id);
     record_progress(ctx, message.from, *progress);
     advance_commit_by_quorum(ctx);
-    if (progress_of(message.from) != nullptr) {
+    if (state_.progress_of(message.from) != nullptr) {
       replicate_to(ctx, message.from, leader_state().peers.at(message.from));
     }
   }
@@ -109,17 +79,13 @@ void Raft::send_snapshot_reply(StepContext& ctx, const NodeId& leader, InstallSn
   send(ctx, leader, reply, Delivery::after_fsync);
 }
 
-bool Raft::conflicts_with_committed(const Position& position) const {
-  const std::optional<Position> local = log_.position_at(position.index);
-  return position.index <= rollbacks_.highest_known_commit(commit_) && local && *local != position;
-}
-
 bool Raft::try_skip_snapshot(StepContext& ctx, const Position& position) {
-  if (position.index <= commit_) {
-    ensure(!conflicts_with_committed(position), "committed entries are identical on all servers");
+  if (position.index <= state_.commit_index) {
+    ensure(!state_.conflicts_with_committed(position),
+           "committed entries are identical on all servers");
     return true;
   }
-  if (log_.position_at(position.index) == position) {
+  if (state_.log.position_at(position.index) == position) {
     advance_commit(ctx, position.index, CommitSource::snapshot);
     return true;
   }
@@ -134,18 +100,19 @@ void Raft::on_snapshot_installed(StepContext& ctx,
                                  const SnapshotMetadata& snapshot,
                                  Digest state_hash,
                                  const NodeId& from) {
-  ensure(!is_leader(), "a leader never installs a snapshot");
-  ensure(snapshot.position.index > commit_, "an installed snapshot ends after the commit index");
-  const Index old_commit = commit_;
-  log_.reset(snapshot.position);
+  ensure(!state_.is_leader(), "a leader never installs a snapshot");
+  ensure(snapshot.position.index > state_.commit_index,
+         "an installed snapshot ends after the commit index");
+  const Index old_commit = state_.commit_index;
+  state_.log.reset(snapshot.position);
   ctx.out.write.reset_to(snapshot.position);
-  commit_ = snapshot.position.index;
-  persisted_ = snapshot.position.index;
+  state_.commit_index = snapshot.position.index;
+  state_.persisted_index = snapshot.position.index;
   compact_to_ = snapshot.position.index;
-  snapshot_ = snapshot.position;
-  uncommitted_bytes_ = 0;
-  const std::vector<NodeId> old_voters = configuration().voters();
-  configurations_ = {{snapshot.configuration_index, snapshot.configuration, "snapshot"}};
+  state_.snapshot_position = snapshot.position;
+  state_.uncommitted_bytes = 0;
+  const std::vector<NodeId> old_voters = state_.configuration().voters();
+  state_.configurations = {{snapshot.configuration_index, snapshot.configuration, "snapshot"}};
   recorder_.record(ctx,
                    event::SnapshotInstall{.position = snapshot.position,
                                           .state_hash = state_hash,
@@ -153,7 +120,7 @@ void Raft::on_snapshot_installed(StepContext& ctx,
                                           .kept_suffix = false});
   recorder_.record(ctx,
                    event::Commit{.from = old_commit,
-                                 .to = commit_,
+                                 .to = state_.commit_index,
                                  .log_hash = snapshot.position.log_hash,
                                  .term = snapshot.position.term,
                                  .source = "snapshot"});

@@ -40,16 +40,17 @@ std::string_view Raft::validate_message(const Message& message) const {
   if (!has_possible_numbers(message)) {
     return "has an impossible term, index or timeout";
   }
-  if (message.term != term()) {
+  if (message.term != state_.term()) {
     return "";
   }
   const bool claims_leadership = std::holds_alternative<AppendRequest>(message.body) ||
                                  std::holds_alternative<InstallSnapshotRequest>(message.body);
-  if (claims_leadership && is_leader()) {
+  if (claims_leadership && state_.is_leader()) {
     return "the sender claims to be leader in our term";
   }
   const auto* reply = std::get_if<AppendReply>(&message.body);
-  if (reply != nullptr && is_leader() && reply->accepted && reply->match > log_.last_index()) {
+  if (reply != nullptr && state_.is_leader() && reply->accepted &&
+      reply->match > state_.log.last_index()) {
     return "acknowledges entries that do not exist";
   }
   // A future round would confirm reads that have not even been requested yet.
@@ -60,7 +61,7 @@ std::string_view Raft::validate_message(const Message& message) const {
   } else if (notice != nullptr) {
     round = notice->round;
   }
-  if (is_leader() && round > leader_state().round) {
+  if (state_.is_leader() && round > state_.leader_state().round) {
     return "acknowledges a heartbeat round that was never sent";
   }
   return "";
@@ -79,13 +80,13 @@ bool Raft::reject_implausible_term(StepContext& ctx, const ReceivedMessage& rece
   // One per millisecond for 7 weeks.
   constexpr std::uint64_t elections_max = std::uint64_t{1} << 32;
   constexpr std::uint64_t step = elections_max / 1024;
-  const std::uint64_t local_term = term().value;
+  const std::uint64_t local_term = state_.term().value;
   const std::uint64_t message_term = received.message.term.value;
   if (message_term <= local_term || message_term - local_term <= elections_max) {
     return false;
   }
   const bool sender_plausible =
-      is_from_member(configuration(), received) || !leader_is_alive(ctx.now.mono);
+      is_from_member(state_.configuration(), received) || !leader_is_alive(ctx.now.mono);
   if (sender_plausible && message_term <= plausible_term_max) {
     return false;
   }
@@ -127,15 +128,16 @@ bool Raft::is_decodable(const Entry& entry) const {
 
 // This check runs before the log is truncated, so an invalid request has no effect on the log.
 bool Raft::verify_log_hashes(const AppendRequest& request) const {
-  std::optional<Position> prev = log_.position_at(request.prev_index);
+  std::optional<Position> prev = state_.log.position_at(request.prev_index);
   for (const Entry& entry : request.entries) {
-    const std::optional<Position> local = log_.position_at(entry.index);
-    if (entry.index < log_.base().index) {
+    const std::optional<Position> local = state_.log.position_at(entry.index);
+    if (entry.index < state_.log.base().index) {
       // The entry is in the local snapshot, so it is committed and identical.
     } else if (local && local->term == entry.term) {
       // After a conflict, the entry would be appended to another predecessor.
       if (local->log_hash != entry.log_hash ||
-          (entry.index > commit_ && prev != log_.position_at(entry.index.prev()))) {
+          (entry.index > state_.commit_index &&
+           prev != state_.log.position_at(entry.index.prev()))) {
         return false;
       }
     } else if (!prev ||
@@ -148,7 +150,7 @@ bool Raft::verify_log_hashes(const AppendRequest& request) const {
 }
 
 void Raft::reject_message(StepContext& ctx, const Message& message, std::string_view error) {
-  ++rejected_messages_;
+  ++state_.rejected_messages;
   // Bound the memory that invented sender names can use. Senders are logged again after the reset.
   if (rejected_by_sender_.size() >= tracked_peers_max &&
       !rejected_by_sender_.contains(message.from)) {

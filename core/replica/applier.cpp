@@ -22,7 +22,7 @@ constexpr std::uint64_t large_entry_slices = 256;
 }  // namespace
 
 Applier::Applier(const Options& options,
-                 const raft::Raft& raft,
+                 const raft::State& raft,
                  AppliedState& state,
                  const integrity::Monitor& integrity,
                  event::Recorder& recorder,
@@ -47,7 +47,7 @@ Applier::Applier(const Options& options,
       damage_(damage) {}
 
 void Applier::run_slice(StepContext& ctx) {
-  sliced_commit_index_ = raft_.commit_index();
+  sliced_commit_index_ = raft_.commit_index;
   if (!has_work()) {
     return;
   }
@@ -63,7 +63,7 @@ void Applier::run_slice(StepContext& ctx) {
                        .revisions = {},
                        .state_hash = {}};
     while (may_continue() && event.log_hashes.size() < entries_per_apply_event_max) {
-      const Entry& entry = raft_.log().at(state_.index().next());
+      const Entry& entry = raft_.log.at(state_.index().next());
       if (!damage_.verify(entry) || !apply_entry(ctx, entry, budget)) {
         break;
       }
@@ -95,7 +95,7 @@ Index Applier::last_applicable() const {
   if (!damage_.may_apply()) {
     return state_.index();
   }
-  const Index commit = raft_.commit_index();
+  const Index commit = raft_.commit_index;
   return std::min(commit, snapshot_receiver_.replacement_index().value_or(commit));
 }
 

@@ -17,7 +17,7 @@ namespace graftd::replica {
 class Applier {
  public:
   Applier(const Options& options,
-          const raft::Raft& raft,
+          const raft::State& raft,
           AppliedState& state,
           const integrity::Monitor& integrity,
           event::Recorder& recorder,
@@ -32,7 +32,7 @@ class Applier {
   void run_slice(StepContext& ctx);
 
   // Returns true if entries have been committed since the last slice.
-  bool has_new_commits() const { return raft_.commit_index() != sliced_commit_index_; }
+  bool has_new_commits() const { return raft_.commit_index != sliced_commit_index_; }
 
   // Returns true if a slice would apply something.
   bool has_work() const { return state_.index() < last_applicable(); }
@@ -53,7 +53,7 @@ class Applier {
   void time_slice(StepContext& ctx, const Entry& entry);
 
   const Options& options_;
-  const raft::Raft& raft_;
+  const raft::State& raft_;
   AppliedState& state_;
   const integrity::Monitor& integrity_;
   event::Recorder& recorder_;

@@ -39,7 +39,7 @@ bool changes_auth_state(const Entry& entry) {
 }
 
 AutoTrace::AutoTrace(const Options& options,
-                     const raft::Raft& raft,
+                     const raft::State& raft,
                      const AppliedState& state,
                      event::Recorder& recorder)
     : is_enabled_(options.is_trace_automatic), raft_(raft), state_(state), recorder_(recorder) {
@@ -53,8 +53,8 @@ AutoTrace::AutoTrace(const Options& options,
 }
 
 bool AutoTrace::has_users(Index first) const {
-  for (Index index = first; raft_.log().contains(index); index = index.next()) {
-    if (changes_auth_state(raft_.log().at(index))) {
+  for (Index index = first; raft_.log.contains(index); index = index.next()) {
+    if (changes_auth_state(raft_.log.at(index))) {
       return true;
     }
   }
@@ -63,7 +63,7 @@ bool AutoTrace::has_users(Index first) const {
 
 void AutoTrace::limit(StepContext& ctx, std::size_t earlier_events, bool has_recovered) {
   const std::span<event::Event> events = std::span(ctx.events).subspan(earlier_events);
-  Index first_appended = raft_.log().last_index().next();
+  Index first_appended = raft_.log.last_index().next();
   for (const event::Event& event : events) {
     if (const auto* append = std::get_if<event::LogAppend>(&event.body)) {
       first_appended = std::min(first_appended, append->first);

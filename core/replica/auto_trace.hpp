@@ -2,7 +2,7 @@
 
 #include "core/cluster/entry.hpp"
 #include "core/event/event.hpp"
-#include "core/raft/raft.hpp"
+#include "core/raft/state.hpp"
 #include "core/replica/base/applied_state.hpp"
 #include "core/replica/base/effects.hpp"
 #include "core/replica/base/options.hpp"
@@ -22,7 +22,7 @@ class AutoTrace {
  public:
   // Lowers the trace of `recorder` at once if the recovered state or log has users.
   AutoTrace(const Options& options,
-            const raft::Raft& raft,
+            const raft::State& raft,
             const AppliedState& state,
             event::Recorder& recorder);
 
@@ -39,7 +39,7 @@ class AutoTrace {
   bool has_users(Index first) const;
 
   const bool is_enabled_;
-  const raft::Raft& raft_;
+  const raft::State& raft_;
   const AppliedState& state_;
   event::Recorder& recorder_;
 };

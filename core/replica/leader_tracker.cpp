@@ -4,7 +4,7 @@
 
 namespace graftd::replica {
 
-LeaderTracker::LeaderTracker(const Options& options, const raft::Raft& raft, Instant now)
+LeaderTracker::LeaderTracker(const Options& options, const raft::State& raft, Instant now)
     : raft_(raft), lost_after_(3 * options.election_timeout), lost_at_(now + lost_after_) {}
 
 LeaderView LeaderTracker::current_view() const {
@@ -12,8 +12,8 @@ LeaderView LeaderTracker::current_view() const {
                   .is_transferring = raft_.is_transferring(),
                   .term = raft_.term(),
                   .leader = std::nullopt};
-  if (!view.is_leader && raft_.last_leader_contact()) {
-    view.leader = raft_.leader();
+  if (!view.is_leader && raft_.last_leader_contact) {
+    view.leader = raft_.leader;
   }
   return view;
 }
@@ -32,7 +32,7 @@ std::optional<LeaderView> LeaderTracker::update_view(Instant now) {
 }
 
 bool LeaderTracker::update_contact(Instant now) {
-  if (raft_.has_live_leader(now)) {
+  if (raft_.live_leader(now)) {
     contact_ = LeaderContact::present;
   } else if (contact_ == LeaderContact::present) {
     contact_ = LeaderContact::absent;
@@ -45,8 +45,8 @@ bool LeaderTracker::update_contact(Instant now) {
 }
 
 void LeaderTracker::update_last_contact() {
-  if (raft_.last_leader_contact()) {
-    last_contact_ = raft_.last_leader_contact();
+  if (raft_.last_leader_contact) {
+    last_contact_ = raft_.last_leader_contact;
   }
 }
 

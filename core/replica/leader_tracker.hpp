@@ -1,6 +1,6 @@
 #pragma once
 
-#include "core/raft/raft.hpp"
+#include "core/raft/state.hpp"
 #include "core/replica/base/effects.hpp"
 #include "core/replica/base/options.hpp"
 
@@ -26,7 +26,7 @@ class LeaderTracker {
  public:
   // Starts without a known leader. The leader counts as lost if none appears within three election
   // timeouts of `now`. `raft` must outlive this object.
-  LeaderTracker(const Options& options, const raft::Raft& raft, Instant now);
+  LeaderTracker(const Options& options, const raft::State& raft, Instant now);
 
   // Returns this member's role, term and leader according to Raft's present state, which may be
   // newer than view().
@@ -70,7 +70,7 @@ class LeaderTracker {
   Instant leader_since() const { return leader_since_; }
 
  private:
-  const raft::Raft& raft_;
+  const raft::State& raft_;
   const Duration lost_after_;
   LeaderView view_;
   LeaderContact contact_ = LeaderContact::absent;

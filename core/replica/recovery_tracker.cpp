@@ -10,8 +10,8 @@ RecoveryTracker::RecoveryTracker(const raft::Identity& identity,
     : node_(identity.node),
       raft_(raft),
       state_(state),
-      needs_read_index_(identity.incarnations.size() > 1 || raft.is_rolled_back() ||
-                        raft.snapshot_position().index != Index{}) {}
+      needs_read_index_(identity.incarnations.size() > 1 || raft.state().is_rolled_back() ||
+                        raft.state().snapshot_position.index != Index{}) {}
 
 void RecoveryTracker::advance(StepContext& ctx, bool may_serve) {
   request_read_index(ctx);
@@ -31,20 +31,21 @@ bool RecoveryTracker::is_caught_up() const {
   if (!state_.is_loaded()) {
     return false;
   }
-  const Index commit = raft_.commit_index();
+  const Index commit = raft_.state().commit_index;
   const std::optional<Index> leader_commit =
-      raft_.is_leader() ? commit : raft_.recent_leader_commit();
+      raft_.state().is_leader() ? commit : raft_.state().leader_commit.recent_commit();
   return (has_caught_up_ || state_.index() == commit) && commit.value > 0 && leader_commit &&
          commit >= *leader_commit &&
-         (raft_.is_leader() ? raft_.has_committed_in_term()
-                            : raft_.last_leader_contact().has_value());
+         (raft_.state().is_leader() ? raft_.state().has_committed_in_term()
+                                    : raft_.state().last_leader_contact.has_value());
 }
 
 // An added voter serves no clients before its promotion, because they would take a response to mean
 // that the cluster can now lose another member.
 bool RecoveryTracker::awaits_voters() const {
-  const Member* self = raft_.is_leader() ? nullptr : raft_.configuration().find(node_);
-  return raft_.configuration().awaits_voters() || awaited_initial_voters_ > 0 ||
+  const Member* self =
+      raft_.state().is_leader() ? nullptr : raft_.state().configuration().find(node_);
+  return raft_.state().configuration().awaits_voters() || awaited_initial_voters_ > 0 ||
          (self != nullptr && self->is_pending_voter());
 }
 
@@ -52,24 +53,24 @@ bool RecoveryTracker::awaits_voters() const {
 // The commit index in a message can be older than this process, because the message may have waited
 // in the leader's queue. Only a read index covers everything that was committed before the start.
 std::optional<Index> RecoveryTracker::index_to_recover() const {
-  const std::optional<Position> applied = raft_.log().position_at(state_.index());
-  if (!applied || applied->term != raft_.term()) {
+  const std::optional<Position> applied = raft_.state().log.position_at(state_.index());
+  if (!applied || applied->term != raft_.state().term()) {
     return std::nullopt;
   }
-  if (raft_.is_leader()) {
+  if (raft_.state().is_leader()) {
     return applied->index;
   }
-  const std::optional<Index> leader_commit = raft_.recent_leader_commit();
-  const std::optional<Index> read_index = raft_.latest_read_index();
-  if (!leader_commit || !raft_.last_leader_contact() || (needs_read_index_ && !read_index)) {
+  const std::optional<Index> leader_commit = raft_.state().leader_commit.recent_commit();
+  const std::optional<Index> read_index = raft_.state().latest_read_index();
+  if (!leader_commit || !raft_.state().last_leader_contact || (needs_read_index_ && !read_index)) {
     return std::nullopt;
   }
-  return std::max({*leader_commit, raft_.commit_index(), read_index.value_or(Index{})});
+  return std::max({*leader_commit, raft_.state().commit_index, read_index.value_or(Index{})});
 }
 
 // Raft repeats the request until some leader has confirmed it.
 void RecoveryTracker::request_read_index(StepContext& ctx) {
-  if (needs_read_index_ && !has_requested_read_index_ && raft_.last_leader_contact()) {
+  if (needs_read_index_ && !has_requested_read_index_ && raft_.state().last_leader_contact) {
     has_requested_read_index_ = true;
     raft_.request_read(ctx, "");
   }
@@ -79,12 +80,12 @@ void RecoveryTracker::request_read_index(StepContext& ctx) {
 // all of them, because it would take a response to mean that the cluster can now lose a member.
 void RecoveryTracker::track_initial_voters(Instant now) {
   constexpr Duration wait_max = std::chrono::seconds(2);
-  const Configuration& configuration = raft_.configuration();
-  if (configuration.is_forming && raft_.is_leader()) {
+  const Configuration& configuration = raft_.state().configuration();
+  if (configuration.is_forming && raft_.state().is_leader()) {
     awaited_initial_voters_ = configuration.members.size() + configuration.unstarted.size();
     last_forming_at_ = now;
   } else if (awaited_initial_voters_ > 0) {
-    const std::size_t voters = raft_.committed_configuration().voters().size();
+    const std::size_t voters = raft_.state().committed_configuration().voters().size();
     if (voters >= awaited_initial_voters_ || now - last_forming_at_ >= wait_max) {
       awaited_initial_voters_ = 0;
     }

@@ -73,7 +73,7 @@ class Replica::Impl {
 
   kv::StatusResponse status(Instant now) const;
 
-  const raft::Raft& raft() const { return raft_; }
+  const raft::State& raft() const { return raft_.state(); }
 
   const kv::StateMachine& store() const { return state_.store(); }
 
@@ -96,7 +96,7 @@ class Replica::Impl {
   kv::MembersResponse members(Instant now) const { return membership_.member_list(now); }
 
  private:
-  const HashKey& hash_key() const { return raft_.configuration().hash_key; }
+  const HashKey& hash_key() const { return raft_.state().configuration().hash_key; }
 
   // Clients may have seen later revisions than those that a recovering member has.
   Revisions visible_revisions() const {
@@ -169,7 +169,7 @@ class Replica::Impl {
   RecoveryTracker recovery_{identity_, raft_, state_};
   ServiceMonitor service_;
   Applier applier_{options_,
-                   raft_,
+                   raft_.state(),
                    state_,
                    integrity_,
                    recorder_,
@@ -181,7 +181,7 @@ class Replica::Impl {
                    snapshot_receiver_,
                    damage_};
   RequestRouter router_{{identity_.node,
-                         raft_,
+                         raft_.state(),
                          state_,
                          leader_,
                          recovery_,
@@ -198,7 +198,7 @@ class Replica::Impl {
                          damage_},
                         pending_,
                         responder_};
-  AutoTrace auto_trace_{options_, raft_, state_, recorder_};
+  AutoTrace auto_trace_{options_, raft_.state(), state_, recorder_};
 
   std::optional<Instant> next_slice_;    // When unfinished work continues.
   std::optional<Instant> next_discard_;  // When an idle member frees more compacted history.
@@ -241,8 +241,9 @@ Replica::Impl::Impl(raft::Identity identity,
               fetcher_,
               supplier_,
               std::move(recovered.damage)),
-      leader_(options_, raft_, now.mono),
-      service_(identity_, raft_, state_, integrity_, damage_, leader_, recovery_, now.mono) {}
+      leader_(options_, raft_.state(), now.mono),
+      service_(
+          identity_, raft_.state(), state_, integrity_, damage_, leader_, recovery_, now.mono) {}
 
 void Replica::Impl::step(StepContext& ctx, Input& input) {
   // NOLINTNEXTLINE(clang-analyzer-core.CallAndMessage): the base of StepContext sets `events`.
@@ -292,9 +293,9 @@ Instant Replica::Impl::deadline() const {
   // The snapshot check waits for a partly applied entry or a received snapshot, so its time may
   // have passed.
   const bool must_wait =
-      state_.index() < raft_.commit_index() || snapshot_receiver_.replacement_index();
+      state_.index() < raft_.state().commit_index || snapshot_receiver_.replacement_index();
   const Instant snapshot_check = must_wait ? Instant::max() : snapshots_.next_deadline();
-  const Instant due = std::min(raft_.deadline(), next_slice_.value_or(snapshot_check));
+  const Instant due = std::min(raft_.state().deadline(), next_slice_.value_or(snapshot_check));
   return std::min({due,
                    damage_.deadline(),
                    next_discard_.value_or(due),
@@ -310,56 +311,57 @@ kv::StatusResponse Replica::Impl::status(Instant now) const {
                               .id = identity_.node,
                               .storage_id = identity_.storage_id,
                               .incarnation = identity_.incarnation,
-                              .role = raft_.role(),
+                              .role = raft_.state().role(),
                               .is_member = service_.membership() != ServiceFacts::Membership::none,
-                              .is_voter = raft_.configuration().is_voter(identity_.node),
-                              .term = raft_.term(),
-                              .leader = raft_.live_leader(now),
+                              .is_voter = raft_.state().configuration().is_voter(identity_.node),
+                              .term = raft_.state().term(),
+                              .leader = raft_.state().live_leader(now),
                               .raft_address = identity_.raft_address,
                               .http_address = identity_.http_address};
-  response.member_id = raft_.configuration().member_id(identity_.node);
+  response.member_id = raft_.state().configuration().member_id(identity_.node);
   if (response.leader) {
-    response.leader_member_id = raft_.configuration().member_id(*response.leader);
-    if (const Member* leader = raft_.configuration().find(*response.leader)) {
+    response.leader_member_id = raft_.state().configuration().member_id(*response.leader);
+    if (const Member* leader = raft_.state().configuration().find(*response.leader)) {
       response.leader_http_address = leader->http_address;
     }
   }
-  const Position last = raft_.log().last_position();
-  response.commit_index = raft_.commit_index();
+  const Position last = raft_.state().log.last_position();
+  response.commit_index = raft_.state().commit_index;
   response.applied_index = state_.index();
   response.last_index = last.index;
-  response.persisted_index = raft_.persisted_index();
+  response.persisted_index = raft_.state().persisted_index;
   response.last_term = last.term;
   response.log_hash = export_log_hash(hash_key(), last.index, last.log_hash);
   response.state_hash =
       export_state_hash(hash_key(), state_.store().revisions().current, state_.state_hash());
-  response.log_bytes = raft_.log().bytes();
-  response.first_index = raft_.log().base().index.next();
-  response.snapshot_index = raft_.snapshot_position().index;
+  response.log_bytes = raft_.state().log.bytes();
+  response.first_index = raft_.state().log.base().index.next();
+  response.snapshot_index = raft_.state().snapshot_position.index;
   response.keys = state_.store().size();
   response.pending_requests = pending_.size() - watches_.size();
   response.leases = state_.store().leases().all().size();
   response.empty_leases = state_.store().leases().count_empty();
   response.revisions = state_.store().revisions();
   response.pending_bytes = pending_.bytes();
-  response.uncommitted_bytes = raft_.uncommitted_bytes();
+  response.uncommitted_bytes = raft_.state().uncommitted_bytes;
   response.unsaved_bytes = snapshots_.backlog_bytes();
   response.delayed_writes = pending_.count_in_phase<phase::Delayed>();
   response.write_delay = proposer_.total_delay();
   response.leader_changes = leader_.leader_changes();
-  response.rejected_messages = raft_.rejected_messages();
-  response.is_rolled_back = raft_.is_rolled_back();
-  response.is_majority_rolled_back = raft_.is_majority_rolled_back();
-  response.disputed_index = raft_.disputed_index();
-  if (raft_.is_leader()) {
+  response.rejected_messages = raft_.state().rejected_messages;
+  response.is_rolled_back = raft_.state().is_rolled_back();
+  response.is_majority_rolled_back = raft_.state().is_majority_rolled_back();
+  response.disputed_index = raft_.state().disputed_index();
+  if (raft_.state().is_leader()) {
     response.leader_contact_ms = 0;
   } else if (const std::optional<Instant> last_contact = leader_.last_contact()) {
     response.leader_contact_ms = (now - *last_contact).count() / 1000;
   }
   quota_.fill_status(response);
-  response.disk_space = raft_.disk_space();
-  const std::optional<Index> leader_commit =
-      raft_.is_leader() ? raft_.commit_index() : raft_.recent_leader_commit();
+  response.disk_space = raft_.state().disk.space();
+  const std::optional<Index> leader_commit = raft_.state().is_leader()
+                                                 ? raft_.state().commit_index
+                                                 : raft_.state().leader_commit.recent_commit();
   response.recent_leader_commit = leader_commit.value_or(Index{});
   response.service = service_.assess(now);
   response.apply_wait = service_.apply_wait(now);
@@ -393,7 +395,7 @@ void Replica::Impl::on_message(StepContext& ctx, raft::ReceivedMessage& received
   if (!raft_.receive(ctx, received)) {
     return;
   }
-  if (raft_.is_rolled_back()) {
+  if (raft_.state().is_rolled_back()) {
     forwarder_.on_state_lost();
   }
   if (const auto* forward = std::get_if<raft::ForwardRequest>(&message.body)) {
@@ -473,10 +475,10 @@ void Replica::Impl::on_values_loaded(StepContext& ctx, const ValuesLoaded& loade
 void Replica::Impl::on_disk_space_change(StepContext& ctx, const DiskSpaceChange& change) {
   const std::string id = "disk-space of " + identity_.node.text;
   const std::string kind = "disk-full";
-  if (raft_.disk_space() == change.space) {
+  if (raft_.state().disk.space() == change.space) {
     return;
   }
-  if (raft_.disk_space() != DiskSpace::enough) {
+  if (raft_.state().disk.space() != DiskSpace::enough) {
     recorder_.record_as_cause(ctx, event::FaultEnd{.id = id, .kind = kind});
   }
   if (change.space != DiskSpace::enough) {
@@ -496,28 +498,28 @@ void Replica::Impl::on_external_event(StepContext& ctx, event::Body body) {
   if (auto* start = std::get_if<event::NodeStart>(&body)) {
     start->trace = recorder_.trace();
     start->storage_id = identity_.storage_id;
-    start->configuration = raft_.configuration();
-    start->configuration_index = raft_.configuration_index();
-    start->restored_term = raft_.term();
-    start->restored_vote = raft_.vote();
-    start->restored_last = raft_.log().last_position();
-    start->restored_snapshot = raft_.snapshot_position();
+    start->configuration = raft_.state().configuration();
+    start->configuration_index = raft_.state().configuration_index();
+    start->restored_term = raft_.state().term();
+    start->restored_vote = raft_.state().hard_state.vote;
+    start->restored_last = raft_.state().log.last_position();
+    start->restored_snapshot = raft_.state().snapshot_position;
     // A consumer that has seen a later incarnation can detect that the directory is an older copy.
     if (identity_.incarnations.size() > 1) {
       start->params.push_back(
           {"previous_start", static_cast<std::int64_t>(identity_.incarnations[1].value)});
     }
   } else if (auto* stat = std::get_if<event::NodeStat>(&body)) {
-    stat->commit = raft_.commit_index();
-    stat->last = raft_.log().last_index();
+    stat->commit = raft_.state().commit_index;
+    stat->last = raft_.state().log.last_index();
     stat->applied = state_.index();
-    stat->log_hash = raft_.log().last_position().log_hash;
+    stat->log_hash = raft_.state().log.last_position().log_hash;
     stat->state_hash = integrity_.may_apply() ? std::optional(state_.state_hash()) : std::nullopt;
-    stat->log_bytes = raft_.log().bytes();
+    stat->log_bytes = raft_.state().log.bytes();
     stat->keys = state_.store().size();
-    stat->leader = raft_.live_leader(ctx.now.mono);
+    stat->leader = raft_.state().live_leader(ctx.now.mono);
     stat->leader_us = (ctx.now.mono - leader_.leader_since()).count();
-    stat->voters = raft_.configuration().voters();
+    stat->voters = raft_.state().configuration().voters();
   }
   recorder_.record_as_cause(ctx, std::move(body));
 }
@@ -555,7 +557,7 @@ std::optional<kv::Response> Replica::Impl::serve_immediately(const kv::Request& 
   if (const auto* query = std::get_if<kv::StatusRequest>(&request)) {
     kv::StatusResponse response = status(now);
     response.revisions = visible_revisions();
-    if (const std::optional<Position> entry = raft_.log().position_at(query->entry_index)) {
+    if (const std::optional<Position> entry = raft_.state().log.position_at(query->entry_index)) {
       response.entry = {
           entry->index, entry->term, export_log_hash(hash_key(), entry->index, entry->log_hash)};
     }
@@ -653,7 +655,7 @@ void Replica::Impl::advance(StepContext& ctx, bool is_tick) {
   if (!may_serve) {
     update_service(ctx);  // Before any further response.
   }
-  pending_.on_log_progress(raft_.persisted_index(), raft_.commit_index());
+  pending_.on_log_progress(raft_.state().persisted_index, raft_.state().commit_index);
   recovery_.advance(ctx, may_serve);
   respond_to_watches(ctx, watches_.notify(now, leader_.is_lost()));
   const bool trusts_state = may_serve && state_.is_loaded();
@@ -710,7 +712,7 @@ void Replica::Impl::advance_snapshots(StepContext& ctx) {
   // Its log may have caught up during the load, but a leader without a store answers nothing.
   if (!state_.is_loaded()) {
     raft_.set_takeover(raft::Raft::Takeover::never);
-    if (raft_.is_leader() && !raft_.is_transferring()) {
+    if (raft_.state().is_leader() && !raft_.state().is_transferring()) {
       raft_.transfer_leadership(ctx, std::nullopt);
     }
   }
@@ -757,9 +759,10 @@ void Replica::Impl::update_service(StepContext& ctx) {
 // These hold after each advance(), and each involves several components.
 void Replica::Impl::check_invariants(Instant now) const {
   const Index applied = state_.index();
-  ensure(applied <= raft_.commit_index(), "only committed entries are applied");
-  ensure(raft_.log().base().index <= applied, "the log has every entry that is not applied yet");
-  ensure(raft_.snapshot_position().index <= applied,
+  ensure(applied <= raft_.state().commit_index, "only committed entries are applied");
+  ensure(raft_.state().log.base().index <= applied,
+         "the log has every entry that is not applied yet");
+  ensure(raft_.state().snapshot_position.index <= applied,
          "Raft relies on no snapshot ahead of the state");
   ensure(state_.store().history().retained() <= state_.store().history().compacted(),
          "only compacted history is freed");
@@ -798,7 +801,7 @@ Service Replica::service() const { return impl_->service().current(); }
 const Configuration& Replica::configuration() const { return impl_->raft().configuration(); }
 
 bool Replica::configuration_is_committed() const {
-  return configuration_index() <= impl_->raft().commit_index();
+  return configuration_index() <= impl_->raft().commit_index;
 }
 
 Configuration Replica::peers_to_connect() const { return impl_->raft().peers_to_connect(); }
@@ -811,7 +814,7 @@ std::uint64_t Replica::estimate_response_bytes(const kv::Request& request) const
 
 const kv::StateMachine& Replica::store() const { return impl_->store(); }
 
-const raft::Raft& Replica::raft() const { return impl_->raft(); }
+const raft::State& Replica::raft() const { return impl_->raft(); }
 
 const kv::AuthRecord& Replica::auth() const { return impl_->store().auth(); }
 
@@ -832,7 +835,7 @@ bool Replica::relocate(std::uint64_t part) { return impl_->relocate(part); }
 kv::StateMachine Replica::release_store() { return impl_->release_store(); }
 
 std::optional<Position> Replica::position_at(Index index) const {
-  return impl_->raft().log().position_at(index);
+  return impl_->raft().log.position_at(index);
 }
 
 kv::MembersResponse Replica::members(Instant now) const { return impl_->members(now); }
@@ -840,7 +843,7 @@ kv::MembersResponse Replica::members(Instant now) const { return impl_->members(
 std::optional<Incarnation> Replica::last_incarnation_of(const NodeId& peer,
                                                         StorageId storage_id) const {
   const raft::PeerIncarnation* peer_incarnation =
-      impl_->raft().find_peer_incarnation(peer, storage_id);
+      impl_->raft().rollbacks.find_record(peer, storage_id);
   return peer_incarnation != nullptr ? std::optional(peer_incarnation->incarnation) : std::nullopt;
 }
 

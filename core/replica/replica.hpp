@@ -82,7 +82,7 @@
 // check, or if the request uses a lease with keys outside the permitted ranges.
 
 namespace graftd::raft {
-class Raft;
+struct State;
 }
 
 namespace graftd::replica {
@@ -131,8 +131,8 @@ class Replica {
   bool has_recovered() const;
   // Returns this member's applied state, which changes with each step.
   const kv::StateMachine& store() const;
-  // Returns this member's Raft state (core/raft/raft.hpp), which changes with each step.
-  const raft::Raft& raft() const;
+  // Returns this member's Raft state (core/raft/state.hpp), which changes with each step.
+  const raft::State& raft() const;
 
   // Returns the approximate size of what `request` would read from this member's applied state; see
   // kv::estimate_response_bytes().

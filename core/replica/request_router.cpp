@@ -126,7 +126,7 @@ std::optional<kv::Error> RequestRouter::admit_to_disk(const kv::Request& request
     return std::nullopt;
   }
   const std::string reason =
-      facts_.raft.disk_space() == DiskSpace::enough
+      facts_.raft.disk.space() == DiskSpace::enough
           ? "a majority of the voters cannot store more data"
           : "the leader " + facts_.node.text +
                 " cannot store more data, and no other server could take over";
@@ -263,7 +263,7 @@ void RequestRouter::on_leader_view_changed(StepContext& ctx, const LeaderView& p
     for (const PendingId pending_id : pending_.in_phase<phase::Reconfiguring>()) {
       pending_.retry(pending_id);
     }
-    for (const PendingId pending_id : pending_.proposed_up_to(facts_.raft.log().last_index())) {
+    for (const PendingId pending_id : pending_.proposed_up_to(facts_.raft.log.last_index())) {
       if (is_read_only(pending_.at(pending_id).request)) {
         pending_.retry(pending_id);
       }

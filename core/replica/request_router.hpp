@@ -24,7 +24,7 @@ class RequestRouter {
   // The member's state that decides where a request goes.
   struct Facts {
     const NodeId& node;
-    const raft::Raft& raft;
+    const raft::State& raft;
     const AppliedState& state;
     const LeaderTracker& leader;
     const RecoveryTracker& recovery;

@@ -7,7 +7,7 @@
 namespace graftd::replica {
 
 ServiceMonitor::ServiceMonitor(const raft::Identity& identity,
-                               const raft::Raft& raft,
+                               const raft::State& raft,
                                const AppliedState& state,
                                const integrity::Monitor& integrity,
                                const DamageHandler& damage,
@@ -35,7 +35,7 @@ bool ServiceMonitor::update(Instant now) {
     restart_recovery();
   }
   if (recovery_.has_recovered()) {
-    apply_wait_.update(now, raft_.commit_index(), state_.index());
+    apply_wait_.update(now, raft_.commit_index, state_.index());
   }
   const Service previous = current_;
   current_ = assess(now);
@@ -61,9 +61,9 @@ Service ServiceMonitor::assess(Instant now) const {
        .apply_wait = apply_wait_.at(now),
        .has_corrupt_alarm = state_.store().has_corrupt_alarm(),
        .has_nospace_alarm = state_.store().quota().status().alarms.has(kv::AlarmType::no_space),
-       .disk_space = raft_.is_leader() ? raft_.quorum_disk_space(now) : raft_.disk_space(),
+       .disk_space = raft_.is_leader() ? raft_.quorum_disk_space(now) : raft_.disk.space(),
        .lacks_committed_entries = lacks_committed_entries(),
-       .is_disk_stalled = raft_.is_disk_stalled(now),
+       .is_disk_stalled = raft_.disk.is_stalled(now),
        .sees_duplicate = sees_duplicate_});
 }
 
@@ -84,8 +84,8 @@ ServiceFacts::Membership ServiceMonitor::membership() const {
 // A follower's own commit index stops at a gap in its log, so the leader's counts too.
 bool ServiceMonitor::lacks_committed_entries() const {
   const Index committed =
-      std::max(raft_.commit_index(), raft_.recent_leader_commit().value_or(Index{}));
-  return !raft_.is_leader() && committed > raft_.persisted_index();
+      std::max(raft_.commit_index, raft_.leader_commit.recent_commit().value_or(Index{}));
+  return !raft_.is_leader() && committed > raft_.persisted_index;
 }
 
 kv::Error ServiceMonitor::damaged_value_error(std::span<const kv::Value> values) const {

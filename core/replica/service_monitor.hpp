@@ -15,7 +15,7 @@ namespace graftd::replica {
 class ServiceMonitor {
  public:
   ServiceMonitor(const raft::Identity& identity,
-                 const raft::Raft& raft,
+                 const raft::State& raft,
                  const AppliedState& state,
                  const integrity::Monitor& integrity,
                  const DamageHandler& damage,
@@ -52,7 +52,7 @@ class ServiceMonitor {
   void restart_recovery();
 
   const raft::Identity& identity_;
-  const raft::Raft& raft_;
+  const raft::State& raft_;
   const AppliedState& state_;
   const integrity::Monitor& integrity_;
   const DamageHandler& damage_;

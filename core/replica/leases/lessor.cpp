@@ -23,10 +23,10 @@ void add_revoked_leases(const kv::Txn& txn, std::set<LeaseId>& ids) {
 }  // namespace
 
 void Lessor::advance_clock(Instant now) {
-  if (countdown_.is_started() && raft_.is_leader()) {
-    countdown_.advance(
-        now,
-        countdown_.empty() || (state_.index() >= paused_until_ && raft_.has_quorum_contact(now)));
+  if (countdown_.is_started() && raft_.state().is_leader()) {
+    countdown_.advance(now,
+                       countdown_.empty() || (state_.index() >= paused_until_ &&
+                                              raft_.state().has_quorum_contact(now)));
   }
 }
 
@@ -49,9 +49,9 @@ void Lessor::find_unapplied_revocations(Index up_to) {
     searched_index_ = state_.index();
     being_revoked_.clear();
   }
-  while (searched_index_ < std::min(up_to, raft_.commit_index())) {
+  while (searched_index_ < std::min(up_to, raft_.state().commit_index)) {
     searched_index_ = searched_index_.next();
-    const Payload& payload = raft_.log().at(searched_index_).payload;
+    const Payload& payload = raft_.state().log.at(searched_index_).payload;
     const std::optional<kv::Command> command =
         kv::needs_decoding(payload) ? kv::decode_command(payload) : std::nullopt;
     if (const kv::Txn* txn = command ? kv::find_txn(*command) : nullptr) {
@@ -73,13 +73,13 @@ void Lessor::advance(StepContext& ctx, bool trusts_state) {
   constexpr std::size_t revoke_batch_max = 100;
   // Only a leader times leases, and only once it has applied an entry of its term. Until then its
   // state may lack grants and checkpoints of earlier terms.
-  if (!raft_.has_committed_in_term() || !trusts_state) {
+  if (!raft_.state().has_committed_in_term() || !trusts_state) {
     countdown_.stop();
     revocations_.clear();
     return;
   }
   if (!countdown_.is_started()) {
-    if (raft_.log().position_at(state_.index())->term != raft_.term()) {
+    if (raft_.state().log.position_at(state_.index())->term != raft_.state().term()) {
       return;
     }
     countdown_.start(state_.store().leases(), ctx.now.mono);
@@ -90,7 +90,8 @@ void Lessor::advance(StepContext& ctx, bool trusts_state) {
   // Propose nothing if there are no timers, during a leadership transfer (the successor must catch
   // up with the log), or while the disk is completely full. Expired leases
   // keep their timers and are revoked later.
-  if (countdown_.empty() || raft_.is_transferring() || raft_.disk_space() == DiskSpace::none) {
+  if (countdown_.empty() || raft_.state().is_transferring() ||
+      raft_.state().disk.space() == DiskSpace::none) {
     return;
   }
   while (!revocations_.empty() && revocations_.front() <= state_.index()) {
@@ -104,7 +105,7 @@ void Lessor::advance(StepContext& ctx, bool trusts_state) {
     revocations_.push_back(raft_.propose(ctx, kv::encode_command(revoke, {}, stamp), "").index);
   }
   if (auto checkpoint =
-          countdown_.poll_checkpoint(state_.index(), raft_.log().last_index().next())) {
+          countdown_.poll_checkpoint(state_.index(), raft_.state().log.last_index().next())) {
     raft_.propose(ctx, kv::encode_command(*std::move(checkpoint)), "");
   }
 }
@@ -128,7 +129,7 @@ Position Lessor::propose_renewal(StepContext& ctx,
                                  std::span<const LeaseId> ids,
                                  const std::string& op_id) {
   const kv::LeaseCheckpoint checkpoint =
-      countdown_.suspend(ids, state_.index(), raft_.log().last_index().next());
+      countdown_.suspend(ids, state_.index(), raft_.state().log.last_index().next());
   return raft_.propose(ctx, kv::encode_command(checkpoint), op_id);
 }
 

@@ -21,6 +21,13 @@ const NodeId* find_member_by_address(const Configuration& configuration,
   return nullptr;
 }
 
+// Returns the latest recorded incarnation of the joining server, or 0. A rollback that loses only
+// earlier ones is harmless, because they did not vote or acknowledge entries as this member.
+Incarnation min_incarnation_for(const raft::State& raft, const kv::JoinRequest& join) {
+  const raft::PeerIncarnation* known = raft.rollbacks.find_record(join.id, join.storage_id);
+  return known != nullptr ? known->incarnation : Incarnation{};
+}
+
 // Returns the Member record for a joining server. `existing` is its current record, or null. A
 // member keeps its role unless it returns with another data directory: then it has lost its votes
 // and restarts as a learner. A new directory has granted no votes and acknowledged no entries
@@ -96,7 +103,7 @@ void MembershipController::start_transfer(StepContext& ctx,
                                           PendingId pending_id,
                                           const kv::TransferRequest& transfer) {
   if (transfer.to == identity_.node) {
-    responder_.respond(ctx, pending_id, kv::AppliedResponse{raft_.commit_index()});
+    responder_.respond(ctx, pending_id, kv::AppliedResponse{raft_.state().commit_index});
   } else if (raft_.transfer_leadership(ctx, transfer.to)) {
     pending_.set_phase(pending_id, phase::Transferring{});
   } else {
@@ -114,10 +121,10 @@ void MembershipController::advance(StepContext& ctx) {
   if (pending_.any_in_phase<phase::Transferring>()) {
     advance_transfers(ctx);
   }
-  if (raft_.configuration().version < cluster_version_max && raft_.is_leader() &&
-      raft_.all_members_support(cluster_version_max) && !raft_.is_transferring() &&
-      !raft_.membership_obstacle()) {
-    Configuration upgraded = raft_.configuration();
+  if (raft_.state().configuration().version < cluster_version_max && raft_.state().is_leader() &&
+      raft_.state().all_members_support(cluster_version_max) && !raft_.state().is_transferring() &&
+      !raft_.state().membership_obstacle()) {
+    Configuration upgraded = raft_.state().configuration();
     upgraded.version = cluster_version_max;
     raft_.propose_configuration(ctx, upgraded, "update");
   }
@@ -125,19 +132,20 @@ void MembershipController::advance(StepContext& ctx) {
 
 void MembershipController::advance_changes(StepContext& ctx) {
   for (const PendingId pending_id : pending_.in_phase<phase::Reconfiguring>()) {
-    if (!raft_.is_leader()) {
+    if (!raft_.state().is_leader()) {
       return;  // The replica queues these requests again when it sees the leader change.
     }
     // A copy, because a response removes the pending request.
     const kv::Request request = pending_.at(pending_id).request;
-    if (raft_.configuration().is_forming && !is_listed_join(raft_.configuration(), request)) {
+    if (raft_.state().configuration().is_forming &&
+        !is_listed_join(raft_.state().configuration(), request)) {
       responder_.respond(ctx,
                          pending_id,
                          kv::Error{kv::ErrorCode::no_quorum,
                                    "the cluster is waiting for a majority of its initial members; "
                                    "start them before you change the membership"});
     } else if (const auto* join = std::get_if<kv::JoinRequest>(&request)) {
-      const std::uint64_t claimed = claimed_member_id(raft_.configuration(), *join);
+      const std::uint64_t claimed = claimed_member_id(raft_.state().configuration(), *join);
       if (claimed != 0) {
         advance_claim(ctx, pending_id, *join, claimed);
       } else {
@@ -155,10 +163,10 @@ void MembershipController::advance_claim(StepContext& ctx,
                                          PendingId pending_id,
                                          const kv::JoinRequest& join,
                                          std::uint64_t member_id) {
-  if (raft_.membership_obstacle()) {
+  if (raft_.state().membership_obstacle()) {
     return;
   }
-  Configuration next = raft_.configuration();
+  Configuration next = raft_.state().configuration();
   const auto reservation = next.unstarted.extract(member_id);
   if (reservation.empty() || next.contains(join.id)) {
     const std::string reason =
@@ -169,8 +177,7 @@ void MembershipController::advance_claim(StepContext& ctx,
         ctx, pending_id, kv::Error{kv::ErrorCode::conflict, "member " + join.id.text + reason});
   }
   Member& member = next.members[join.id];
-  member =
-      make_joined_member(join, nullptr, raft_.min_incarnation_for_join(join.id, join.storage_id));
+  member = make_joined_member(join, nullptr, min_incarnation_for(raft_.state(), join));
   member.member_id = member_id;
   member.added_as_voter = !reservation.mapped().is_learner;
   member.auto_promote = member.added_as_voter;
@@ -181,17 +188,17 @@ void MembershipController::advance_claim(StepContext& ctx,
 void MembershipController::advance_member_change(StepContext& ctx,
                                                  PendingId pending_id,
                                                  const kv::MemberChangeRequest& change) {
-  if (raft_.membership_obstacle()) {
+  if (raft_.state().membership_obstacle()) {
     return;
   }
   const Instant now = ctx.now.mono;
   const MemberHealth health{
       .is_connected =
           [&](const NodeId& id) {
-            return id == identity_.node || raft_.is_peer_responsive(id, now);
+            return id == identity_.node || raft_.state().is_peer_responsive(id, now);
           },
-      .is_caught_up = [&](const NodeId& id) { return raft_.is_caught_up(id, now); }};
-  const Configuration& current = raft_.configuration();
+      .is_caught_up = [&](const NodeId& id) { return raft_.state().is_caught_up(id, now); }};
+  const Configuration& current = raft_.state().configuration();
   const auto changed = apply_member_change(current, change, health, options_);
   if (change.waits_until_voter && !changed &&
       member_errors::is(changed.error(), member_errors::not_in_sync)) {
@@ -202,13 +209,14 @@ void MembershipController::advance_member_change(StepContext& ctx,
     if (probe_quorum(ctx, pending_id, current)) {
       responder_.respond(ctx,
                          pending_id,
-                         changed ? kv::AppliedResponse{raft_.configuration_index()}
+                         changed ? kv::AppliedResponse{raft_.state().configuration_index()}
                                  : kv::Response(changed.error()));
     }
     return;
   }
   const bool changes_voters = changed->voters() != current.voters();
-  if (const auto reason = changes_voters ? raft_.quorum_obstacle(*changed, now) : std::nullopt) {
+  if (const auto reason =
+          changes_voters ? raft_.state().quorum_obstacle(*changed, now) : std::nullopt) {
     return responder_.respond(
         ctx,
         pending_id,
@@ -234,7 +242,7 @@ void MembershipController::advance_member_change(StepContext& ctx,
 void MembershipController::advance_join(StepContext& ctx,
                                         PendingId pending_id,
                                         const kv::JoinRequest& join) {
-  const Member* existing = raft_.configuration().find(join.id);
+  const Member* existing = raft_.state().configuration().find(join.id);
   const bool is_other_storage = existing != nullptr && existing->storage_id.value != 0 &&
                                 join.storage_id.value != 0 &&
                                 existing->storage_id != join.storage_id;
@@ -242,7 +250,7 @@ void MembershipController::advance_join(StepContext& ctx,
   const bool moves_other_member = existing != nullptr && join.storage_id.value == 0 &&
                                   existing->raft_address != join.raft_address;
   if ((is_other_storage || moves_other_member) &&
-      (join.id == identity_.node || raft_.is_peer_responsive(join.id, ctx.now.mono))) {
+      (join.id == identity_.node || raft_.state().is_peer_responsive(join.id, ctx.now.mono))) {
     reject_duplicate(ctx, pending_id, join);
     return;
   }
@@ -250,9 +258,9 @@ void MembershipController::advance_join(StepContext& ctx,
   // addresses. A new member may not.
   const bool is_new = existing == nullptr || is_other_storage;
   if (const NodeId* owner =
-          find_member_by_address(raft_.configuration(), join.raft_address, join.id);
+          find_member_by_address(raft_.state().configuration(), join.raft_address, join.id);
       is_new && owner != nullptr &&
-      (*owner == identity_.node || raft_.is_recently_active(*owner, ctx.now.mono))) {
+      (*owner == identity_.node || raft_.state().is_recently_active(*owner, ctx.now.mono))) {
     responder_.respond(
         ctx,
         pending_id,
@@ -262,25 +270,25 @@ void MembershipController::advance_join(StepContext& ctx,
     return;
   }
   const Member desired =
-      make_joined_member(join, existing, raft_.min_incarnation_for_join(join.id, join.storage_id));
+      make_joined_member(join, existing, min_incarnation_for(raft_.state(), join));
   if (existing != nullptr && *existing == desired) {
-    const bool committed = raft_.configuration_index() <= raft_.commit_index();
+    const bool committed = raft_.state().configuration_index() <= raft_.state().commit_index;
     const bool is_ready =
         (existing->role == MemberRole::voter || !existing->auto_promote) &&
-        (join.id == identity_.node || raft_.is_recently_active(join.id, ctx.now.mono));
+        (join.id == identity_.node || raft_.state().is_recently_active(join.id, ctx.now.mono));
     if (committed && (is_ready || join.add_only)) {
-      responder_.respond(ctx, pending_id, kv::AppliedResponse{raft_.configuration_index()});
+      responder_.respond(ctx, pending_id, kv::AppliedResponse{raft_.state().configuration_index()});
     }
     return;
   }
-  if (raft_.membership_obstacle()) {
+  if (raft_.state().membership_obstacle()) {
     return;  // Another change is in progress.
   }
-  Configuration next = raft_.configuration();
+  Configuration next = raft_.state().configuration();
   next.members[join.id] = desired;
   if (existing != nullptr && existing->role != desired.role) {
     // The error is retryable, because a voter on a busy machine may only be late.
-    if (const auto reason = raft_.quorum_obstacle(next, ctx.now.mono)) {
+    if (const auto reason = raft_.state().quorum_obstacle(next, ctx.now.mono)) {
       responder_.respond(ctx,
                          pending_id,
                          kv::Error{kv::ErrorCode::unavailable,
@@ -299,7 +307,7 @@ void MembershipController::advance_join(StepContext& ctx,
 void MembershipController::reject_duplicate(StepContext& ctx,
                                             PendingId pending_id,
                                             const kv::JoinRequest& join) {
-  const raft::Progress* progress = raft_.progress_of(join.id);
+  const raft::Progress* progress = raft_.state().progress_of(join.id);
   const Instant received_at = pending_.at(pending_id).received_at;
   if (progress != nullptr && *progress->last_contact <= received_at + options_.heartbeat_interval) {
     return;
@@ -309,7 +317,8 @@ void MembershipController::reject_duplicate(StepContext& ctx,
       pending_id,
       kv::Error{
           kv::ErrorCode::conflict,
-          "member " + join.id.text + " at " + raft_.configuration().find(join.id)->raft_address +
+          "member " + join.id.text + " at " +
+              raft_.state().configuration().find(join.id)->raft_address +
               " is already running; give the new server another name, or stop that member first"});
 }
 
@@ -323,32 +332,32 @@ bool MembershipController::probe_quorum(StepContext& ctx,
     round = raft_.start_heartbeat_round(ctx);
     pending_.set_phase(pending_id, phase::Reconfiguring{round});
   }
-  return raft_.has_quorum_acked(round, next);
+  return raft_.state().has_quorum_acked(round, next);
 }
 
 // A transfer succeeds when another member leads, and fails if it ends with this member as leader.
 void MembershipController::advance_transfers(StepContext& ctx) {
-  if (raft_.is_transferring()) {
+  if (raft_.state().is_transferring()) {
     return;
   }
   for (const PendingId pending_id : pending_.in_phase<phase::Transferring>()) {
-    if (raft_.is_leader()) {
+    if (raft_.state().is_leader()) {
       responder_.respond(
           ctx,
           pending_id,
           kv::Error{kv::ErrorCode::unavailable,
                     "the leadership transfer timed out; this server is still the leader"});
-    } else if (raft_.leader()) {
-      responder_.respond(ctx, pending_id, kv::AppliedResponse{raft_.commit_index()});
+    } else if (raft_.state().leader) {
+      responder_.respond(ctx, pending_id, kv::AppliedResponse{raft_.state().commit_index});
     }
   }
 }
 
 kv::MembersResponse MembershipController::member_list(Instant now, bool committed_only) const {
   const Configuration& configuration =
-      committed_only ? raft_.committed_configuration() : raft_.configuration();
+      committed_only ? raft_.state().committed_configuration() : raft_.state().configuration();
   kv::MembersResponse result{.members = {}, .unstarted = configuration.unstarted};
-  const std::optional<NodeId> leader = raft_.live_leader(now);
+  const std::optional<NodeId> leader = raft_.state().live_leader(now);
   for (const auto& [id, member] : configuration.members) {
     kv::MemberStatus status{.id = id, .member = member, .is_leader = leader == id};
     if (id == identity_.node) {
@@ -356,14 +365,14 @@ kv::MembersResponse MembershipController::member_list(Instant now, bool committe
       if (!identity_.http_address.empty()) {
         status.member.http_address = identity_.http_address;
       }
-      status.match_index = raft_.log().last_index();
+      status.match_index = raft_.state().log.last_index();
       status.lag = status.is_leader ? std::optional(0U) : std::nullopt;
       status.last_contact_us = 0;
-    } else if (const raft::Progress* progress = raft_.progress_of(id)) {
-      status.reachable = raft_.is_recently_active(id, now);
+    } else if (const raft::Progress* progress = raft_.state().progress_of(id)) {
+      status.reachable = raft_.state().is_recently_active(id, now);
       status.match_index = progress->match();
       if (progress->match() != Index{}) {
-        status.lag = raft_.log().last_index().value - progress->match().value;
+        status.lag = raft_.state().log.last_index().value - progress->match().value;
       }
       status.last_contact_us =
           progress->last_contact ? (now - *progress->last_contact).count() : -1;

@@ -11,9 +11,9 @@ void AutoCompactor::advance(StepContext& ctx, Revision keep_from) {
   const Revision target = std::max(due_revision(ctx.now.mono),
                                    std::min(after_delete_, state_.store().revisions().current));
   if (target <= std::max(state_.store().revisions().compacted, Revision{1}) ||
-      ctx.now.mono < next_proposal_ || !raft_.is_leader() || raft_.is_transferring() ||
-      raft_.disk_space() == DiskSpace::none || state_.index() < proposed_index_ ||
-      state_.store().has_corrupt_alarm()) {
+      ctx.now.mono < next_proposal_ || !raft_.state().is_leader() ||
+      raft_.state().is_transferring() || raft_.state().disk.space() == DiskSpace::none ||
+      state_.index() < proposed_index_ || state_.store().has_corrupt_alarm()) {
     return;
   }
   next_proposal_ = ctx.now.mono + proposal_interval;
@@ -24,7 +24,7 @@ bool AutoCompactor::admit_write_after_delete() {
   constexpr std::uint64_t worthwhile_bytes = 1 << 20;
   const Revisions revisions = state_.store().revisions();
   const kv::History& history = state_.store().history();
-  if (revisions.compacted < revisions.current || raft_.log().last_index() > state_.index() ||
+  if (revisions.compacted < revisions.current || raft_.state().log.last_index() > state_.index() ||
       history.bytes() < worthwhile_bytes || !history.changes().back().deleted) {
     return false;
   }
@@ -71,7 +71,7 @@ bool AutoCompactor::has_room_for_pins() const {
     return limit == 0 || bytes <= limit + std::max(limit / 4, pinned_bytes_min);
   };
   // Pinned values keep deleted files open.
-  return (raft_.disk_space() == DiskSpace::enough ||
+  return (raft_.state().disk.space() == DiskSpace::enough ||
           pinned.total - pinned.memory <= pinned_bytes_min) &&
          fits(status.memory_bytes + pinned.memory, status.memory_limit_bytes) &&
          fits(status.used_bytes() + (status.is_strict ? pinned.encoded : pinned.total),

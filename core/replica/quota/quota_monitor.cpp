@@ -88,9 +88,9 @@ void QuotaMonitor::log_forced_compaction(StepContext& ctx) {
 // clears that alarm, so the leader of an idle cluster appends one.
 void QuotaMonitor::clear_idle_alarm(StepContext& ctx) {
   const kv::QuotaStatus& status = state_.store().quota().status();
-  if (status.can_resume() && ctx.now.mono >= next_alarm_check_ && raft_.is_leader() &&
-      !raft_.is_transferring() && raft_.disk_space() != DiskSpace::none &&
-      raft_.log().last_index() == state_.index()) {
+  if (status.can_resume() && ctx.now.mono >= next_alarm_check_ && raft_.state().is_leader() &&
+      !raft_.state().is_transferring() && raft_.state().disk.space() != DiskSpace::none &&
+      raft_.state().log.last_index() == state_.index()) {
     raft_.propose(ctx, kv::encode_command(kv::Noop{}), "");
   }
 }
@@ -119,7 +119,7 @@ void QuotaMonitor::log(StepContext& ctx, std::string level, std::string message,
 // Logins can take a full store slightly beyond its quota. The tolerance of 1% lets a server of the
 // same size replace a member of such a store.
 std::optional<kv::Error> QuotaMonitor::check_join(const kv::JoinRequest& join) const {
-  const Member* existing = raft_.configuration().find(join.id);
+  const Member* existing = raft_.state().configuration().find(join.id);
   const kv::QuotaStatus& status = state_.store().quota().status();
   const auto fits = [](std::uint64_t used, std::uint64_t quota) {
     return quota == 0 || used - used / 100 <= quota;
@@ -149,7 +149,7 @@ void QuotaMonitor::fill_status(kv::StatusResponse& response) const {
   response.quota = state_.store().quota().status();
   response.delete_bytes = state_.store().quota().delete_bytes();
   response.forced_compactions = state_.store().quota().forced_compactions();
-  if (const NodeId* limiting = kv::find_limiting_member(raft_.configuration())) {
+  if (const NodeId* limiting = kv::find_limiting_member(raft_.state().configuration())) {
     response.quota_member = *limiting;
   }
 }

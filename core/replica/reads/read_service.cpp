@@ -35,7 +35,7 @@ void ReadService::serve(StepContext& ctx, PendingId pending_id) {
     const kv::AuthRecord& auth = state_.store().auth();
     responder_.respond(ctx, pending_id, kv::GetResponse{auth.bytes, auth.revision});
   } else {
-    views_.start(ctx, pending_id, raft_.configuration().hash_key);
+    views_.start(ctx, pending_id, raft_.state().configuration().hash_key);
   }
 }
 
@@ -47,14 +47,14 @@ void ReadService::start_linearizable(StepContext& ctx, PendingId pending_id) {
 // A confirmation whose reads have all timed out is dropped, so that confirmed_ stays short on a
 // member that lags for a long time.
 void ReadService::serve_confirmed(StepContext& ctx) {
-  for (const raft::Raft::ConfirmedReads& reads : raft_.drain_confirmed_reads()) {
+  for (const raft::ConfirmedReads& reads : raft_.drain_confirmed_reads()) {
     ensure(confirmed_.empty() || confirmed_.back().last_read < reads.last_read,
            "reads are confirmed in order");
     confirmed_.push_back(reads);
-    if (reads.index > state_.index() && raft_.is_leader()) {
+    if (reads.index > state_.index() && raft_.state().is_leader()) {
       renew_early(ctx, confirmed_.back());
     }
-    if (reads.index > state_.index() && reads.index <= raft_.commit_index()) {
+    if (reads.index > state_.index() && reads.index <= raft_.state().commit_index) {
       for (const PendingId pending_id : pending_.reads(reads.last_read)) {
         pending_.set_stage(pending_id, Stage::apply);
       }
@@ -79,7 +79,7 @@ void ReadService::serve_confirmed(StepContext& ctx) {
   propose_renewals(ctx);
 }
 
-void ReadService::renew_early(StepContext& ctx, const raft::Raft::ConfirmedReads& reads) {
+void ReadService::renew_early(StepContext& ctx, const raft::ConfirmedReads& reads) {
   const auto [last_read, index] = reads;
   for (const PendingId pending_id : pending_.reads(last_read)) {
     const auto* keep_alive = std::get_if<kv::KeepAliveRequest>(&pending_.at(pending_id).request);
@@ -124,7 +124,7 @@ bool ReadService::may_use_lease(const PendingRequest& request, LeaseId id) const
 }
 
 void ReadService::renew_leases(StepContext& ctx, PendingId pending_id) {
-  ensure(raft_.is_leader(), "a deposed leader renews no lease");
+  ensure(raft_.state().is_leader(), "a deposed leader renews no lease");
   const PendingRequest& pending = pending_.at(pending_id);
   const std::vector<LeaseId>& ids = std::get<kv::KeepAliveRequest>(pending.request).leases;
   const auto forbidden =
@@ -132,7 +132,7 @@ void ReadService::renew_leases(StepContext& ctx, PendingId pending_id) {
   pending_.truncate_keep_alive(pending_id, static_cast<std::size_t>(forbidden - ids.begin()));
   if (std::optional<kv::KeepAliveResponse> response = lessor_.renew(ids)) {
     responder_.respond(ctx, pending_id, *std::move(response));
-  } else if (raft_.is_transferring()) {
+  } else if (raft_.state().is_transferring()) {
     pending_.set_phase(pending_id, phase::Queued{});
   } else {
     renewing_.push_back(pending_id);

@@ -53,7 +53,7 @@ class ReadService {
 
  private:
   // Serves the keep-alives among `reads` that need not wait for a long apply to reach their index.
-  void renew_early(StepContext& ctx, const raft::Raft::ConfirmedReads& reads);
+  void renew_early(StepContext& ctx, const raft::ConfirmedReads& reads);
   std::optional<kv::Error> check_guard(const PendingRequest& request) const;
   kv::Response read_key(const kv::GetRequest& get) const;
   bool may_use_lease(const PendingRequest& request, LeaseId id) const;
@@ -67,7 +67,7 @@ class ReadService {
   Lessor& lessor_;
   ReadViews& views_;
   // The confirmations whose read index has not been applied yet, oldest first.
-  std::deque<raft::Raft::ConfirmedReads> confirmed_;
+  std::deque<raft::ConfirmedReads> confirmed_;
   std::vector<PendingId> renewing_;  // The keep-alives that wait for propose_renewals().
   std::size_t renewing_leases_ = 0;  // The number of leases in them.
 };

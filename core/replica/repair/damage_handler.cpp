@@ -27,7 +27,7 @@ bool DamageHandler::scrub(std::uint64_t bytes) {
   if (!state_.is_loaded()) {
     return false;
   }
-  const raft::Log& log = raft_.log();
+  const raft::Log& log = raft_.state().log;
   if (!scrubbed_down_to_ && !state_.store().scrub(bytes)) {
     return false;
   }
@@ -67,7 +67,7 @@ void DamageHandler::on_damage(StepContext& ctx, const DamageFound& damage) {
 }
 
 void DamageHandler::rewrite_log(StepContext& ctx) {
-  const raft::Log& log = raft_.log();
+  const raft::Log& log = raft_.state().log;
   for (Index index = log.last_index(); log.contains(index); index = index.prev()) {
     if (!log.at(index).payload.is_intact()) {
       return on_damage(ctx, memory_damage("log entry " + std::to_string(index.value)));
@@ -168,7 +168,7 @@ void DamageHandler::on_entry_blocked(StepContext& ctx) {
                                   "cannot apply a log entry that compares a damaged value",
                                   {{"index", std::to_string(state_.index().next().value)},
                                    {"hint", blocked_entry_advice}}});
-  if (raft_.is_leader() && !raft_.is_transferring()) {
+  if (raft_.state().is_leader() && !raft_.state().is_transferring()) {
     raft_.transfer_leadership(ctx, std::nullopt);
   }
 }

@@ -23,14 +23,14 @@ void StateRewriter::advance(StepContext& ctx) {
 void StateRewriter::write_next_chunk(StepContext& ctx) {
   const bool is_first = !rewrite_;
   if (disk_.is_busy() || ctx.now.mono < next_rewrite_ ||
-      (is_first && !can_take_snapshot(raft_, state_))) {
+      (is_first && !can_take_snapshot(raft_.state(), state_))) {
     return;
   }
   kv::StateMachine& store = state_.store();
   if (is_first) {
     state_.drain_unsaved({});  // The next delta must be relative to the rewritten state.
     rewrite_ = {{store, self_},
-                make_snapshot_metadata(raft_, state_),
+                make_snapshot_metadata(raft_.state(), state_),
                 kv::collect_records(store, state_.sessions()),
                 snapshots_.backlog_bytes()};
   } else if (rewrite_->reader.is_lost(store)) {

@@ -254,7 +254,7 @@ bool ValueFetcher::on_load_ended(StepContext& ctx, const kv::SharedValueLoad& lo
     if (!integrity_.has(integrity::Fault::values)) {
       report(ctx, batch_->values);
     }
-    for (const auto& [peer, member] : raft_.configuration().members) {
+    for (const auto& [peer, member] : raft_.state().configuration().members) {
       if (peer != self_) {
         batch_->silent_peers.insert(peer);
       }
@@ -275,7 +275,7 @@ void ValueFetcher::ask_peers(StepContext& ctx) {
   }
   const raft::ValueRequest request{encode_values(wanted)};
   for (const NodeId& peer : batch_->silent_peers) {
-    ctx.out.messages.push_back(raft_.make_message(ctx, peer, request));
+    raft_.send_message(ctx, peer, request);
   }
   ++batch_->requests;
   batch_->deadline = ctx.now.mono + reply_timeout_;

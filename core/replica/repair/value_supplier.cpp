@@ -6,7 +6,7 @@ namespace graftd::replica {
 
 void ValueSupplier::on_request(StepContext& ctx, const NodeId& peer, const WantedValues& wanted) {
   constexpr int requests_per_peer_max = 4;
-  if (!raft_.configuration().contains(peer) || !state_.is_loaded() ||
+  if (!raft_.state().configuration().contains(peer) || !state_.is_loaded() ||
       !state_.store().memory_damage().empty() ||
       std::ranges::count(requests_, peer, &Request::peer) >= requests_per_peer_max) {
     return;
@@ -34,8 +34,7 @@ bool ValueSupplier::on_load_ended(StepContext& ctx, const kv::SharedValueLoad& l
   for (const kv::Value& value : load->values) {
     supplied.values.push_back(value.is_loaded() ? value.bytes() : SharedBytes());
   }
-  ctx.out.messages.push_back(
-      raft_.make_message(ctx, request->peer, raft::ValueReply{encode_values(supplied)}));
+  raft_.send_message(ctx, request->peer, raft::ValueReply{encode_values(supplied)});
   requests_.erase(request);
   return true;
 }

@@ -117,20 +117,18 @@ void Responder::complete(StepContext& ctx, PendingId pending_id, kv::Response&& 
   if (const auto* error = std::get_if<kv::Error>(&response); error && request.maybe_applied) {
     if (error->code == kv::ErrorCode::not_found && is_removal(request.request)) {
       response = kv::AppliedResponse{
-          raft_.configuration_index()};  // The earlier attempt removed the member.
+          raft_.state().configuration_index()};  // The earlier attempt removed the member.
     } else {
       response = kv::UnknownOutcome{
           "an earlier attempt may have been applied; the last one was not: " + error->message};
     }
   }
   if (request.origin) {
-    raft::Message message = raft_.make_message(
+    raft_.send_message(
         ctx,
         request.origin->node,
         raft::ForwardReply{
             request.origin->message, state_.index(), encode_response(response, request.stages)});
-    raft_.record_send(ctx, message);
-    ctx.out.messages.push_back(std::move(message));
     return;
   }
   const RequestTraits traits = traits_of(request.request);
@@ -165,9 +163,9 @@ void Responder::defer(PendingId pending_id, kv::TxnResponse&& response) {
 void Responder::respond_to_client(StepContext& ctx, kv::RequestId id, kv::Response response) {
   ctx.out.responses.push_back({.id = id,
                                .body = std::move(response),
-                               .term = raft_.term(),
+                               .term = raft_.state().term(),
                                .applied_index = state_.index(),
-                               .leader = raft_.leader(),
+                               .leader = raft_.state().leader,
                                .revisions = state_.store().revisions(),
                                .cluster_hash = cluster_hash_});
 }
@@ -197,7 +195,7 @@ kv::Response Responder::timeout_response(const PendingRequest& request, bool has
         "timed out waiting for a quorum to commit the change; it may still be applied"};
   }
   if (const auto* queued = std::get_if<phase::Queued>(&request.phase);
-      queued != nullptr && queued->weight > 0 && raft_.is_leader()) {
+      queued != nullptr && queued->weight > 0 && raft_.state().is_leader()) {
     return kv::Error{kv::ErrorCode::busy,
                      "the transaction timed out behind other expensive ones of the same user; it "
                      "was not applied; send fewer at once"};
@@ -210,7 +208,7 @@ kv::Response Responder::timeout_response(const PendingRequest& request, bool has
   }
   if (std::holds_alternative<phase::Reconfiguring>(request.phase)) {
     const auto* join = std::get_if<kv::JoinRequest>(&request.request);
-    if (join != nullptr && raft_.configuration().contains(join->id)) {
+    if (join != nullptr && raft_.state().configuration().contains(join->id)) {
       return kv::UnknownOutcome{
           "server " + join->id.text +
           " is now a member, but was unreachable or did not catch up before the timeout; it counts "
@@ -226,7 +224,8 @@ kv::Response Responder::timeout_response(const PendingRequest& request, bool has
                      "the read did not finish before its timeout; read or compare fewer keys in "
                      "one request, or try again later"};
   }
-  if (std::holds_alternative<phase::Reading>(request.phase) && has_leader && !raft_.is_leader()) {
+  if (std::holds_alternative<phase::Reading>(request.phase) && has_leader &&
+      !raft_.state().is_leader()) {
     return kv::Error{kv::ErrorCode::quorum_timeout,
                      "timed out waiting for a quorum to confirm the leader, or for this member to "
                      "catch up with the leader; try another member"};

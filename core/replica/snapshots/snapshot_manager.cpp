@@ -10,11 +10,11 @@
 
 namespace graftd::replica {
 
-bool can_take_snapshot(const raft::Raft& raft, const AppliedState& state) {
+bool can_take_snapshot(const raft::State& raft, const AppliedState& state) {
   return state.is_loaded() && !state.is_applying() && raft.knows_configuration_at(state.index());
 }
 
-kv::SnapshotMetadata make_snapshot_metadata(const raft::Raft& raft, const AppliedState& state) {
+kv::SnapshotMetadata make_snapshot_metadata(const raft::State& raft, const AppliedState& state) {
   raft::SnapshotMetadata raft_metadata = raft.snapshot_metadata_at(state.index());
   return {.position = raft_metadata.position,
           .configuration_index = raft_metadata.configuration_index,
@@ -64,7 +64,7 @@ SnapshotManager::SnapshotManager(const NodeId& self,
       saved_store_bytes_(state.store().quota().status().used_bytes()) {}
 
 void SnapshotManager::save_if_due(StepContext& ctx) {
-  const bool is_due = can_take_snapshot(raft_, state_) && check_save_due(ctx.now);
+  const bool is_due = can_take_snapshot(raft_.state(), state_) && check_save_due(ctx.now);
   const bool is_intact = integrity_.may_apply() && state_.store().memory_damage().empty() &&
                          !integrity_.has(integrity::Fault::state_file);
   if (is_due && is_intact && !disk_.is_busy()) {
@@ -75,7 +75,7 @@ void SnapshotManager::save_if_due(StepContext& ctx) {
 void SnapshotManager::compact_log(StepContext& ctx, std::optional<Index> keep_log_after) {
   // A member that applies nothing cannot compact its log.
   const bool is_log_full =
-      !integrity_.may_apply() && raft_.log().bytes() > options_.follower_log_bytes_max();
+      !integrity_.may_apply() && raft_.state().log.bytes() > options_.follower_log_bytes_max();
   raft_.set_write_rate(is_log_full ? 0 : pacer_.write_rate(ctx.now.mono, unsaved_bytes_));
   raft_.compact(ctx, integrity_.is_disputed() ? Index{} : keep_log_after);
 }
@@ -89,7 +89,7 @@ void SnapshotManager::on_stored(const Revisions& revisions, std::uint64_t bytes)
 // The members check once per interval, staggered by wall clock. A write waits for a majority of the
 // disks and would be slow if all members saved at once. Clock skew only spoils the staggering.
 Instant SnapshotManager::next_check_after(const Timestamps& now) const {
-  const std::map<NodeId, Member>& members = raft_.configuration().members;
+  const std::map<NodeId, Member>& members = raft_.state().configuration().members;
   const auto rank = std::distance(members.begin(), members.lower_bound(self_));
   const Duration interval = options_.snapshot_interval;
   const Duration offset = interval * rank / std::max<std::ptrdiff_t>(std::ssize(members), 1);
@@ -102,9 +102,9 @@ Instant SnapshotManager::next_check_after(const Timestamps& now) const {
 // once. It saves other entries within a second, because each of them keeps a whole segment of the
 // log on disk. So does a member with damaged values, which a replay of the entries might need.
 bool SnapshotManager::check_save_due(const Timestamps& now) {
-  const bool is_urgent = raft_.disk_space() == DiskSpace::low ||
+  const bool is_urgent = raft_.state().disk.space() == DiskSpace::low ||
                          integrity_.has(integrity::Fault::values) ||
-                         urgent_index_ > raft_.snapshot_position().index;
+                         urgent_index_ > raft_.state().snapshot_position.index;
   if (is_urgent) {
     next_check_ = std::min(next_check_, now.mono + std::chrono::seconds(1));
   }
@@ -112,10 +112,10 @@ bool SnapshotManager::check_save_due(const Timestamps& now) {
   if (is_check_time) {
     next_check_ = next_check_after(now);
   }
-  if (state_.index() <= raft_.snapshot_position().index) {
+  if (state_.index() <= raft_.state().snapshot_position.index) {
     return false;
   }
-  const std::uint64_t entries = state_.index().value - raft_.snapshot_position().index.value;
+  const std::uint64_t entries = state_.index().value - raft_.state().snapshot_position.index.value;
   const bool has_compacted = state_.store().revisions().compacted > saved_compacted_;
   // Any member saves a large compaction at once, because it may be about to run short.
   const std::uint64_t store_bytes = state_.store().quota().status().used_bytes();
@@ -137,7 +137,7 @@ std::uint64_t SnapshotManager::draw_advance_percent() {
 }
 
 void SnapshotManager::save(StepContext& ctx) {
-  kv::SnapshotMetadata metadata = make_snapshot_metadata(raft_, state_);
+  kv::SnapshotMetadata metadata = make_snapshot_metadata(raft_.state(), state_);
   pacer_.on_save_started(ctx.now.mono, std::exchange(unsaved_bytes_, 0));
   advance_percent_ = draw_advance_percent();
   saved_compacted_ = metadata.revisions.compacted;

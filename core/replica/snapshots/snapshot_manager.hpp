@@ -23,11 +23,11 @@ namespace graftd::replica {
 
 // Returns true if `state` can be saved or sent as a snapshot now: no entry is partly applied, and
 // every committed membership change is applied.
-bool can_take_snapshot(const raft::Raft& raft, const AppliedState& state);
+bool can_take_snapshot(const raft::State& raft, const AppliedState& state);
 
 // Returns the metadata for a snapshot of `state` as it is now: its log position, configuration,
 // state hash and revisions.
-kv::SnapshotMetadata make_snapshot_metadata(const raft::Raft& raft, const AppliedState& state);
+kv::SnapshotMetadata make_snapshot_metadata(const raft::State& raft, const AppliedState& state);
 
 // Returns a low estimate of the disk space for a snapshot of `store`, in bytes.
 std::uint64_t estimate_stored_bytes(const kv::StateMachine& store);

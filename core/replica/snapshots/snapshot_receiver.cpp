@@ -36,7 +36,7 @@ std::uint64_t estimate_memory(const ChunkPayload& chunk) {
 void SnapshotReceiver::advance(StepContext& ctx) {
   // A transfer ends with its leader's term, unless the last chunk has been received (`metadata` is
   // set) and only its installation remains.
-  if (incoming_ && incoming_->term < raft_.term() && !incoming_->metadata) {
+  if (incoming_ && incoming_->term < raft_.state().term() && !incoming_->metadata) {
     abandon(ctx, "the leader changed");
   }
   // A late copy of a first chunk begins a transfer that no leader continues, and that would block
@@ -53,13 +53,13 @@ void SnapshotReceiver::on_snapshot_request(StepContext& ctx,
                                            const raft::Message& message,
                                            const raft::InstallSnapshotRequest& request,
                                            ChunkPayload&& chunk) {
-  if (message.term != raft_.term()) {
+  if (message.term != raft_.state().term()) {
     return;  // Raft has already replied.
   }
   if (!integrity_.may_apply() && !needs_repair()) {
     return;
   }
-  if (raft_.conflicts_with_committed(request.position)) {
+  if (raft_.state().conflicts_with_committed(request.position)) {
     raft_.reject_message(ctx, message, "snapshot conflicts with a committed log entry");
     return;
   }
@@ -212,7 +212,7 @@ void SnapshotReceiver::release_store(StepContext& ctx) {
     return load(ctx, state_.release());
   }
   const auto backup = std::make_shared<kv::Snapshot>(
-      kv::Snapshot{{.configuration = raft_.configuration()}, state_.release(), {}});
+      kv::Snapshot{{.configuration = raft_.state().configuration()}, state_.release(), {}});
   disk_.write_backup(ctx, backup, [this, backup](StepContext& later, const SnapshotWritten&) {
     load(later, std::move(backup->state_machine));
   });

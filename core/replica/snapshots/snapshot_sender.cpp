@@ -56,9 +56,11 @@ void SnapshotSender::advance(StepContext& ctx, bool may_start) {
   };
   for (auto next = transfers_.begin(); next != transfers_.end();) {
     const auto& [peer, transfer] = *next++;
-    if (raft_.progress_of(peer) == nullptr) {
+    if (raft_.state().progress_of(peer) == nullptr) {
       // A transfer must not outlive the leader's replication state for its receiver.
-      finish(ctx, peer, raft_.is_leader() ? "the member was removed" : "the leader stepped down");
+      finish(ctx,
+             peer,
+             raft_.state().is_leader() ? "the member was removed" : "the leader stepped down");
     } else if (integrity_.condition() != Condition::intact) {
       finish(ctx, peer, "this member's state is damaged");
     } else if (!is_awaiting(peer)) {
@@ -75,7 +77,8 @@ void SnapshotSender::advance(StepContext& ctx, bool may_start) {
   std::erase_if(backoffs_, [&](const auto& backoff) { return !is_awaiting(backoff.first); });
   for (const NodeId& peer : awaiting) {
     if (may_start && !transfers_.contains(peer) && ctx.now.mono >= backoffs_[peer].until &&
-        raft_.is_recently_active(peer, ctx.now.mono) && can_take_snapshot(raft_, state_)) {
+        raft_.state().is_recently_active(peer, ctx.now.mono) &&
+        can_take_snapshot(raft_.state(), state_)) {
       start(ctx, peer);
     }
   }
@@ -94,7 +97,7 @@ void SnapshotSender::advance(StepContext& ctx, bool may_start) {
 // The timeout runs once before the heartbeat round and once after its reply, because the follower
 // may still be writing the chunks.
 void SnapshotSender::detect_loss(StepContext& ctx, const NodeId& peer, Transfer& transfer) {
-  if (raft_.progress_of(peer)->acked_round < transfer.check_round) {
+  if (raft_.state().progress_of(peer)->acked_round < transfer.check_round) {
     transfer.waiting_since = ctx.now.mono;
   }
   if (ctx.now.mono - transfer.waiting_since < options_.election_timeout) {
@@ -155,7 +158,7 @@ void SnapshotSender::set_target(Transfer& transfer, Instant now) {
   integrity_.compare_now(now);
   transfer.targeted_at = now;
   transfer.history_digest = state_.store().history().digest();
-  transfer.metadata = make_snapshot_metadata(raft_, state_);
+  transfer.metadata = make_snapshot_metadata(raft_.state(), state_);
   transfer.records = kv::collect_records(state_.store(), state_.sessions());
 }
 
@@ -164,8 +167,8 @@ void SnapshotSender::set_target(Transfer& transfer, Instant now) {
 bool SnapshotSender::needs_extension(const Transfer& transfer) const {
   const Index target = transfer.metadata.position.index;
   return transfer.extensions_left > 0 && state_.index() > target &&
-         (raft_.log().base().index > target ||
-          raft_.log().bytes() > options_.follower_log_bytes_max() / 2);
+         (raft_.state().log.base().index > target ||
+          raft_.state().log.bytes() > options_.follower_log_bytes_max() / 2);
 }
 
 // The records go last, because an extension replaces them.
@@ -179,7 +182,7 @@ ChunkPayload SnapshotSender::next_chunk(Transfer& transfer, Instant now) {
   if (!transfer.reader.finished()) {
     return chunk;
   }
-  if (needs_extension(transfer) && !can_take_snapshot(raft_, state_)) {
+  if (needs_extension(transfer) && !can_take_snapshot(raft_.state(), state_)) {
     return chunk;  // The next chunk tries again.
   }
   if (needs_extension(transfer) && transfer.reader.extend(state_.store())) {
@@ -226,7 +229,7 @@ void SnapshotSender::prepare_chunk(StepContext& ctx, const NodeId& peer, Transfe
 void SnapshotSender::on_loaded(StepContext& ctx, const ValuesLoaded& loaded) {
   const auto found = std::ranges::find(
       transfers_, loaded.load, [](const auto& entry) { return entry.second.load; });
-  if (found == transfers_.end() || raft_.progress_of(found->first) == nullptr) {
+  if (found == transfers_.end() || raft_.state().progress_of(found->first) == nullptr) {
     return;
   }
   auto& [peer, transfer] = *found;
@@ -263,15 +266,15 @@ void SnapshotSender::send_chunk(StepContext& ctx,
   chunk.request.acknowledged = transfer.acknowledged;
   transfer.sent_bytes += chunk.request.data.size();
   transfer.on_progress(ctx.now.mono);
-  raft_.send_snapshot_chunk(ctx, peer, chunk.request);
+  raft_.send_message(ctx, peer, chunk.request);  // It has only committed entries.
 }
 
 void SnapshotSender::on_snapshot_reply(StepContext& ctx,
                                        const raft::Message& message,
                                        const raft::InstallSnapshotReply& reply) {
   const auto found = transfers_.find(message.from);
-  if (message.term != raft_.term() || !raft_.is_leader() || found == transfers_.end() ||
-      found->second.id != reply.transfer_id) {
+  if (message.term != raft_.state().term() || !raft_.state().is_leader() ||
+      found == transfers_.end() || found->second.id != reply.transfer_id) {
     return;
   }
   Transfer& transfer = found->second;
@@ -316,17 +319,17 @@ std::optional<Index> SnapshotSender::log_needed_after(Instant now) {
     keep(transfer.metadata.position.index);
   }
   std::erase_if(catching_up_, [&](const NodeId& peer) {
-    const raft::Progress* progress = raft_.progress_of(peer);
+    const raft::Progress* progress = raft_.state().progress_of(peer);
     return progress == nullptr || progress->state() == raft::Progress::State::snapshot ||
-           progress->next() > raft_.log().last_index() ||
+           progress->next() > raft_.state().log.last_index() ||
            now - progress->last_contact.value_or(now) > follower_silence_timeout;
   });
   for (const NodeId& peer : catching_up_) {
-    keep(raft_.progress_of(peer)->match());
+    keep(raft_.state().progress_of(peer)->match());
   }
-  const Index base = raft_.log().base().index;
-  for (const auto& [peer, member] : raft_.configuration().members) {
-    const raft::Progress* progress = raft_.progress_of(peer);
+  const Index base = raft_.state().log.base().index;
+  for (const auto& [peer, member] : raft_.state().configuration().members) {
+    const raft::Progress* progress = raft_.state().progress_of(peer);
     if (progress == nullptr) {
       continue;
     }
@@ -334,7 +337,7 @@ std::optional<Index> SnapshotSender::log_needed_after(Instant now) {
     const bool is_known = progress->match() != Index{};
     const Index end = is_known ? progress->match() : progress->next().prev();
     const bool is_near =
-        end.value + 10 * options_.trailing_logs >= raft_.snapshot_position().index.value;
+        end.value + 10 * options_.trailing_logs >= raft_.state().snapshot_position.index.value;
     if (end >= base && is_near) {
       keep(is_known ? end : base);
     }
@@ -349,7 +352,7 @@ Revision SnapshotSender::oldest_pinned(Instant now) const {
     return bytes <= std::max(limit / 4, options_.follower_log_bytes_max());
   };
   for (const auto& [peer, transfer] : transfers_) {
-    const raft::Progress* progress = raft_.progress_of(peer);
+    const raft::Progress* progress = raft_.state().progress_of(peer);
     const bool needs_history = transfer.reader.has_unread_history() || transfer.extensions_left > 0;
     const kv::Cost pinned = quota.pinned(transfer.reader.revision_needed());
     const bool has_room = fits(pinned.memory, quota.status().memory_limit_bytes) &&

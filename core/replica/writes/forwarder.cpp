@@ -79,14 +79,12 @@ bool has_shape_of(const kv::Request& request, const kv::Response& response) {
 void Forwarder::forward(StepContext& ctx, PendingId pending_id, const NodeId& leader) {
   const PendingRequest& request = pending_.at(pending_id);
   ensure(!request.origin, "a request is forwarded at most one hop");
-  raft::Message message = raft_.make_message(
+  const MessageId message = raft_.send_message(
       ctx,
       leader,
       raft::ForwardRequest{request.deadline - ctx.now.mono,
                            encode_request(request.request, request.guard, request.author)});
-  raft_.record_send(ctx, message);
-  pending_.set_phase(pending_id, phase::Forwarded{leader, message.id, ctx.now.mono});
-  ctx.out.messages.push_back(std::move(message));
+  pending_.set_phase(pending_id, phase::Forwarded{leader, message, ctx.now.mono});
 }
 
 std::optional<PendingId> Forwarder::on_reply(StepContext& ctx,
@@ -104,16 +102,16 @@ std::optional<PendingId> Forwarder::on_reply(StepContext& ctx,
   pending_.add_leader_stages(*pending_id, forwarded.stages);
   kv::Response& response = forwarded.response;
   if (auto* list = std::get_if<kv::MembersResponse>(&response)) {
-    list->unstarted = raft_.configuration().unstarted;
+    list->unstarted = raft_.state().configuration().unstarted;
   }
   const auto* error = std::get_if<kv::Error>(&response);
   if (error != nullptr && error->code == kv::ErrorCode::not_leader) {
     // The request had no effect, so it can be sent again. If the sender is still the known leader,
     // the request waits for the next heartbeat or leader change.
     pending_.set_phase(*pending_id, phase::Queued{});
-    return raft_.leader() != message.from ? pending_id : std::nullopt;
+    return raft_.state().leader != message.from ? pending_id : std::nullopt;
   }
-  if (message.term == raft_.term()) {
+  if (message.term == raft_.state().term()) {
     raft_.learn_commit(ctx, reply.applied);
   }
   const Instant sent_at = std::get<phase::Forwarded>(pending_.at(*pending_id).phase).sent_at;
@@ -124,7 +122,7 @@ std::optional<PendingId> Forwarder::on_reply(StepContext& ctx,
   }
   // A member does not receive the entry that removes it.
   const kv::Request& request = pending_.at(*pending_id).request;
-  const bool is_removed = removes_member(request, self_, raft_.configuration());
+  const bool is_removed = removes_member(request, self_, raft_.state().configuration());
   if (reply.applied <= state_.index() || is_removed || reports_lease_time(request, response)) {
     responder_.respond(ctx, *pending_id, std::move(response));
   } else {

@@ -37,7 +37,7 @@ class Forwarder {
         state_(state),
         pending_(pending),
         responder_(responder),
-        untracked_term_(raft.term()) {}
+        untracked_term_(raft.state().term()) {}
 
   // ---- On the member that the client contacted ----
 
@@ -82,7 +82,7 @@ class Forwarder {
   // Makes accept() reject forwarded requests that were sent in the current term or earlier. Call it
   // when this member's data directory turns out to be an older copy, because the member may already
   // have executed those requests.
-  void on_state_lost() { untracked_term_ = raft_.term(); }
+  void on_state_lost() { untracked_term_ = raft_.state().term(); }
 
  private:
   const NodeId self_;

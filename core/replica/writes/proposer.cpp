@@ -61,7 +61,7 @@ bool Proposer::try_write(StepContext& ctx, PendingId pending_id) {
     return false;
   }
   if (weight > 0) {
-    shares_.add(raft_.log().last_index().next(), user(), weight);
+    shares_.add(raft_.state().log.last_index().next(), user(), weight);
   }
   append_write(ctx, pending_id);
   return true;
@@ -71,8 +71,8 @@ void Proposer::advance(StepContext& ctx) {
   resume_at_.reset();
   total_delay_ += delayed_writes_ * (ctx.now.mono - previous_step_at_);
   previous_step_at_ = ctx.now.mono;
-  while (pending_.any_in_phase<phase::Delayed>() && raft_.is_leader() && !raft_.is_transferring() &&
-         raft_.disk_space() != DiskSpace::none) {
+  while (pending_.any_in_phase<phase::Delayed>() && raft_.state().is_leader() &&
+         !raft_.state().is_transferring() && raft_.state().disk.space() != DiskSpace::none) {
     if (!try_write(ctx, pending_.oldest_in_phase<phase::Delayed>())) {
       resume_at_ = throttle_.retry_at();
       break;

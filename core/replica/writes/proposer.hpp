@@ -74,7 +74,7 @@ class Proposer {
   const AppliedState& state_;
   PendingRequests& pending_;
   Responder& responder_;
-  WriteThrottle throttle_{options_, raft_};
+  WriteThrottle throttle_{options_, raft_.state()};
   ApplyShares shares_;
   std::optional<Instant> resume_at_;
   Duration total_delay_{};

@@ -109,7 +109,7 @@ std::uint64_t SnapshotPacer::write_rate(Instant now, std::uint64_t unsaved_bytes
 // second. That spares a slightly slower follower a snapshot transfer of the whole store.
 bool WriteThrottle::try_admit(Instant now, std::uint64_t bytes) {
   retry_at_.reset();
-  if (raft_.uncommitted_bytes() >= options_.uncommitted_bytes_max) {
+  if (raft_.uncommitted_bytes >= options_.uncommitted_bytes_max) {
     return false;
   }
   const std::uint64_t allowed =

@@ -2,7 +2,7 @@
 
 #include "core/kv/request.hpp"
 #include "core/kv/state_machine.hpp"
-#include "core/raft/raft.hpp"
+#include "core/raft/state.hpp"
 #include "core/replica/base/options.hpp"
 
 #include <cstdint>
@@ -61,7 +61,7 @@ class SnapshotPacer {
 class WriteThrottle {
  public:
   // The arguments must outlive this object.
-  WriteThrottle(const Options& options, const raft::Raft& raft) : options_(options), raft_(raft) {}
+  WriteThrottle(const Options& options, const raft::State& raft) : options_(options), raft_(raft) {}
 
   // Returns true and counts `bytes` if a write may be proposed now. Leader only.
   bool try_admit(Instant now, std::uint64_t bytes);
@@ -72,7 +72,7 @@ class WriteThrottle {
 
  private:
   const Options& options_;
-  const raft::Raft& raft_;
+  const raft::State& raft_;
   std::int64_t credit_ = 0;  // In millionths of a byte.
   Instant credited_at_{};
   std::optional<Instant> retry_at_;

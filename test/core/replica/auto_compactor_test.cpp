@@ -33,7 +33,7 @@ struct AutoCompactorFixture : MemberFixture {
   }
 
   void set_quota(std::uint64_t bytes) {
-    Configuration configuration = raft.configuration();
+    Configuration configuration = raft.state().configuration();
     configuration.members.begin()->second.quota_bytes = bytes;
     raft.propose_configuration(ctx, configuration, "update");
     commit();

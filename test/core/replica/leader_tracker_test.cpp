@@ -9,7 +9,7 @@
 namespace graftd::replica {
 
 TEST_CASE_FIXTURE(MemberFixture, "an election changes the view once") {
-  LeaderTracker tracker(options, raft, ctx.now.mono);
+  LeaderTracker tracker(options, raft.state(), ctx.now.mono);
   elect();
   CHECK(tracker.current_view().is_leader);
   CHECK_FALSE(tracker.update_view(ctx.now.mono).value().is_leader);
@@ -21,7 +21,7 @@ TEST_CASE_FIXTURE(MemberFixture, "an election changes the view once") {
 TEST_CASE_FIXTURE(
     MemberFixture,
     "the leader counts as lost after three election timeouts, until there is one again") {
-  LeaderTracker tracker(options, raft, ctx.now.mono);
+  LeaderTracker tracker(options, raft.state(), ctx.now.mono);
   const Instant due = ctx.now.mono + 3 * options.election_timeout;
   CHECK(tracker.next_deadline() == due);
   CHECK_FALSE(tracker.update_contact(due - 1us));

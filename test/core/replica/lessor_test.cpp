@@ -71,7 +71,7 @@ TEST_CASE_FIXTURE(LessorFixture,
   for (int step = 0; step < 50; ++step) {
     lessor.advance(ctx);
   }
-  const std::uint64_t proposed = raft.log().last_index().value - state.index().value;
+  const std::uint64_t proposed = raft.state().log.last_index().value - state.index().value;
   CHECK(proposed >= Lessor::revocations_max);
   CHECK(proposed <= Lessor::revocations_max + 1);  // One entry may be a checkpoint.
   commit();

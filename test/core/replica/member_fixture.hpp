@@ -63,10 +63,10 @@ struct MemberFixture {
       raft.on_persisted(ctx, raft::to_persisted(std::exchange(out.write, {})));
     }
     AppliedState::Result result{kv::NotFound{}};
-    while (state.index() < raft.commit_index()) {
-      const Entry& entry = raft.log().at(state.index().next());
+    while (state.index() < raft.state().commit_index) {
+      const Entry& entry = raft.state().log.at(state.index().next());
       auto unlimited = kv::WorkBudget::blocking();
-      result = state.apply(entry, raft.configuration().hash_key, unlimited, true).value();
+      result = state.apply(entry, raft.state().configuration().hash_key, unlimited, true).value();
       proposer.on_applied(ctx, entry, result.response);
     }
     return result;

@@ -67,7 +67,7 @@ TEST_CASE_FIXTURE(MembershipFixture,
   CHECK(std::holds_alternative<kv::AppliedResponse>(response()));
   change(kv::promotion_of({"n1"}));
   CHECK(pending.size() == 1);
-  CHECK(!raft.configuration().is_voter({"n1"}));
+  CHECK(!raft.state().configuration().is_voter({"n1"}));
 }
 
 TEST_CASE_FIXTURE(MembershipFixture, "a leadership transfer fails without another voter") {

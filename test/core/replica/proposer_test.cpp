@@ -31,7 +31,7 @@ TEST_CASE_FIXTURE(MemberFixture, "G1: a write is delayed while too much is uncom
   proposer.propose_write(ctx, add(kv::DeleteRequest{"a"}));
   proposer.propose_write(ctx, add(kv::DeleteRequest{"b"}));
   proposer.advance(ctx);
-  CHECK(raft.log().last_index() == Index{3});
+  CHECK(raft.state().log.last_index() == Index{3});
   CHECK(out.responses.empty());
   commit();
   proposer.advance(ctx);
@@ -64,7 +64,7 @@ TEST_CASE_FIXTURE(MemberFixture,
     execute(kv::Put{{{"a" + std::to_string(i), ""}}});
   }
   CHECK(is_proposed("ann", 100));
-  const Index expensive = raft.log().last_index();
+  const Index expensive = raft.state().log.last_index();
   CHECK_FALSE(is_proposed("ann", 1));
   CHECK(is_proposed("ann", 0));
   CHECK(is_proposed("bob", 100));

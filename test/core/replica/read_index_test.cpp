@@ -15,7 +15,7 @@ struct FollowerReadFixture : MemberFixture {
   FollowerReadFixture() : MemberFixture(two_members()) { append_put("1"); }
 
   void append_put(const std::string& value) {
-    const Position last = raft.log().last_position();
+    const Position last = raft.state().log.last_position();
     Entry entry{.index = last.index.next(),
                 .term = {2},
                 .log_hash = {},
@@ -148,7 +148,7 @@ TEST_CASE_FIXTURE(FollowerReadFixture,
   receive(
       {2},
       raft::AppendRequest{.prev_index = {2}, .prev_term = {2}, .commit = {1}, .prev_hash = {77}});
-  CHECK(raft.disputed_index() == Index{});
+  CHECK(raft.state().disputed_index() == Index{});
 }
 
 TEST_CASE_FIXTURE(FollowerReadFixture,
@@ -174,11 +174,11 @@ TEST_CASE_FIXTURE(KeepAliveBatchFixture,
 
 TEST_CASE_FIXTURE(KeepAliveBatchFixture,
                   "keep-alives that are confirmed together share one entry") {
-  const Index before = raft.log().last_index();
+  const Index before = raft.state().log.last_index();
   renew({one, unknown, one});
   renew({two});
   serve();
-  CHECK(raft.log().last_index() == before.next());
+  CHECK(raft.state().log.last_index() == before.next());
   CHECK(ttls(0) == std::vector<Duration>{5s, 0s, 5s});
   CHECK(ttls(1) == std::vector<Duration>{6s});
 }

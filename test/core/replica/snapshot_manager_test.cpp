@@ -18,7 +18,7 @@ struct SnapshotManagerFixture : MemberFixture {
     store.load(kv.key, kv.versioned);
     const kv::SnapshotMetadata metadata{{{9}, {2}, {5}},
                                         {1},
-                                        raft.configuration(),
+                                        raft.state().configuration(),
                                         kv::compute_state_hash(store, {}),
                                         store.revisions()};
     const raft::InstallSnapshotRequest request{
@@ -72,25 +72,25 @@ TEST_CASE_FIXTURE(SnapshotManagerFixture,
   options.snapshot_bytes_max = 1;
   advance();
   CHECK_FALSE(out.snapshot_write);
-  snapshots.on_applied(raft.log().at({2}));
+  snapshots.on_applied(raft.state().log.at({2}));
   advance();
   CHECK(std::exchange(out.snapshot_write, std::nullopt).has_value());
-  snapshots.on_applied(raft.log().at({2}));
+  snapshots.on_applied(raft.state().log.at({2}));
   advance();
   CHECK_FALSE(out.snapshot_write);
-  CHECK(raft.snapshot_position().index == Index{});
+  CHECK(raft.state().snapshot_position.index == Index{});
   finish_write();
-  CHECK(raft.snapshot_position().index == Index{2});
+  CHECK(raft.state().snapshot_position.index == Index{2});
 }
 
 TEST_CASE_FIXTURE(SnapshotManagerFixture, "each save by size comes early by a new random amount") {
   elect();
-  options.snapshot_bytes_max = 1000 * approximate_bytes(raft.log().at({2}));
+  options.snapshot_bytes_max = 1000 * approximate_bytes(raft.state().log.at({2}));
   std::set<int> counts;
   for (int save = 0; save < 20; ++save) {
     int count = 0;
     for (; !out.snapshot_write && count <= 1000; ++count) {
-      snapshots.on_applied(raft.log().at({2}));
+      snapshots.on_applied(raft.state().log.at({2}));
       advance();
     }
     counts.insert(count);
@@ -146,7 +146,7 @@ TEST_CASE_FIXTURE(SnapshotManagerFixture,
   finish_write();
   CHECK(out.must_reload);
   CHECK_FALSE(restored);
-  CHECK(raft.snapshot_position().index == Index{});
+  CHECK(raft.state().snapshot_position.index == Index{});
   CHECK(last_acknowledgment() == 0);
 }
 

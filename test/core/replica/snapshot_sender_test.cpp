@@ -19,9 +19,9 @@ struct SnapshotSenderFixture : MemberFixture {
     options.snapshot_chunk_bytes_max = 1;
     elect();
     execute(kv::Put{{{"a", "1"}, {"b", "2"}}});
-    raft.on_snapshot_written(raft.log().last_position());
+    raft.on_snapshot_written(raft.state().log.last_position());
     raft.compact(ctx, std::nullopt);
-    receive(raft.term(), raft::AppendReply{.accepted = false, .match = {1}});
+    receive(raft.state().term(), raft::AppendReply{.accepted = false, .match = {1}});
     out.messages.clear();
     sender.advance(ctx, true);
   }
@@ -31,7 +31,7 @@ struct SnapshotSenderFixture : MemberFixture {
   }
 
   void reply(const raft::InstallSnapshotReply& body) {
-    sender.on_snapshot_reply(ctx, receive(raft.term(), body), body);
+    sender.on_snapshot_reply(ctx, receive(raft.state().term(), body), body);
     sender.advance(ctx, true);
   }
 
@@ -41,7 +41,8 @@ struct SnapshotSenderFixture : MemberFixture {
       wait(options.election_timeout);
       Effects heartbeats;
       StepContext heartbeat_ctx{ctx.now, heartbeats};
-      receive(raft.term(), raft::AppendReply{.round = raft.start_heartbeat_round(heartbeat_ctx)});
+      receive(raft.state().term(),
+              raft::AppendReply{.round = raft.start_heartbeat_round(heartbeat_ctx)});
       sender.advance(ctx, true);
     }
   }
@@ -189,7 +190,7 @@ TEST_CASE_FIXTURE(SnapshotSenderFixture,
                   "a transfer that outlasts the log ends at an entry that the log still follows") {
   execute(kv::Put{{{"a", "3"}}});
   execute(kv::Delete{"b"});
-  raft.on_snapshot_written(raft.log().last_position());
+  raft.on_snapshot_written(raft.state().log.last_position());
   raft.compact(ctx, std::nullopt);
   kv::StateMachine received;
   ChunkPayload payload;
@@ -201,7 +202,7 @@ TEST_CASE_FIXTURE(SnapshotSenderFixture,
     reply({.transfer_id = 1, .next_chunk = chunk});
   }
   REQUIRE(payload.metadata);
-  CHECK(payload.metadata->position == raft.log().last_position());
+  CHECK(payload.metadata->position == raft.state().log.last_position());
   CHECK(last_chunk().position == payload.metadata->position);
   CHECK(received.finish_loading(payload.metadata->revisions, {}));
   CHECK(received.digest() == state.store().digest());

@@ -18,12 +18,12 @@ struct ThrottledLeader : MemberFixture {
       : MemberFixture(cluster_of(has_third_voter)) {
     wait(2s);
     raft.tick(ctx);
-    const Position last = raft.log().last_position();
+    const Position last = raft.state().log.last_position();
     for (const bool pre_vote : {true, false}) {
-      receive(raft.term(), raft::VoteReply{pre_vote, true, last.index, last.term});
+      receive(raft.state().term(), raft::VoteReply{pre_vote, true, last.index, last.term});
       commit();
     }
-    REQUIRE(raft.is_leader());
+    REQUIRE(raft.state().is_leader());
   }
 
   static RecoveredState cluster_of(bool has_third_voter) {
@@ -43,7 +43,8 @@ struct ThrottledLeader : MemberFixture {
     const raft::AppendReply reply{.accepted = true, .match = {2}, .write_rate = rate};
     raft.receive(
         ctx,
-        {{{follower}, identity.node, {{1}, ++messages_received}, {}, raft.term(), reply}, {42}});
+        {{{follower}, identity.node, {{1}, ++messages_received}, {}, raft.state().term(), reply},
+         {42}});
   }
 };
 
@@ -125,20 +126,20 @@ TEST_CASE("a follower that the quorum needs sets the write rate") {
   ThrottledLeader leader(true);
   const Instant now = leader.ctx.now.mono;
   leader.report("n1", 100);
-  CHECK(leader.raft.sustainable_write_rate(now, 5000) == 100);
+  CHECK(leader.raft.state().sustainable_write_rate(now, 5000) == 100);
   leader.report("n2", raft::unlimited_rate);
-  CHECK(leader.raft.sustainable_write_rate(now, 5000) == 5000);
+  CHECK(leader.raft.state().sustainable_write_rate(now, 5000) == 5000);
   leader.report("n1", 0);
-  CHECK(leader.raft.sustainable_write_rate(now, 5000) == raft::unlimited_rate);
+  CHECK(leader.raft.state().sustainable_write_rate(now, 5000) == raft::unlimited_rate);
 }
 
 TEST_CASE("G8: a follower at its backlog limit is sent no entries") {
   ThrottledLeader leader;
   leader.report("n1", 0);
   leader.execute(kv::Delete{"k"});
-  CHECK(leader.raft.progress_of({"n1"})->next() == Index{3});
+  CHECK(leader.raft.state().progress_of({"n1"})->next() == Index{3});
   leader.report("n1", 1);
-  CHECK(leader.raft.progress_of({"n1"})->next() == Index{4});
+  CHECK(leader.raft.state().progress_of({"n1"})->next() == Index{4});
 }
 
 TEST_CASE("a write weighs what it reads, and a Kubernetes update weighs nothing") {

@@ -197,11 +197,11 @@ Remark word_stale_incarnation(const Arrival& arrival) {
 
 }  // namespace
 
-Receiver::Receiver(const raft::Raft& raft, const NodeId& sender)
+Receiver::Receiver(const raft::State& raft, const NodeId& sender)
     : role(raft.role()),
       term(raft.term()),
       votes(raft.votes_granted()),
-      follows_sender(raft.leader() == sender) {
+      follows_sender(raft.leader == sender) {
   if (const raft::Progress* progress = raft.progress_of(sender)) {
     sender_match = progress->match();
   }

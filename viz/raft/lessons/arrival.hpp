@@ -1,6 +1,6 @@
 #pragma once
 
-#include "core/raft/raft.hpp"
+#include "core/raft/state.hpp"
 #include "viz/raft/lessons/sentence.hpp"
 
 #include <optional>
@@ -14,7 +14,7 @@ namespace graftd::lessons {
 
 // The part of a server's state that decides what a message from one sender means to it.
 struct Receiver {
-  Receiver(const raft::Raft& raft, const NodeId& sender);
+  Receiver(const raft::State& raft, const NodeId& sender);
 
   RaftRole role;
   Term term;

@@ -1,7 +1,7 @@
 #include "viz/raft/lessons/report.hpp"
 
 #include "core/kv/command.hpp"
-#include "core/raft/raft.hpp"
+#include "core/raft/state.hpp"
 #include "viz/json_value.hpp"
 #include "viz/raft/lessons/state.hpp"
 #include "viz/raft/lessons/wording.hpp"
@@ -128,7 +128,7 @@ void RoundReport::on_event(const event::Event& event) {
     arrival_->incarnation = event.incarnation;
   }
   if (const auto* apply = std::get_if<event::Apply>(&event.body)) {
-    const raft::Log& log = cluster_->replica_of(event.node).raft().log();
+    const raft::Log& log = cluster_->replica_of(event.node).raft().log;
     std::ranges::move(retries_.on_apply(event.node, *apply, log), std::back_inserter(effects_));
   }
   const auto* append = std::get_if<event::LogAppend>(&event.body);

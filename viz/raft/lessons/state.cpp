@@ -1,6 +1,6 @@
 #include "viz/raft/lessons/state.hpp"
 
-#include "core/raft/raft.hpp"
+#include "core/raft/state.hpp"
 #include "core/replica/requests/request_tracer.hpp"
 #include "viz/json_value.hpp"
 #include "viz/raft/lessons/wording.hpp"
@@ -65,7 +65,7 @@ json::object disk_to_json(const sim::Disk& disk) {
           {"entries", entries.finish()}};
 }
 
-std::string role_of(const raft::Raft& raft, const NodeId& id) {
+std::string role_of(const raft::State& raft, const NodeId& id) {
   const Member* member = raft.configuration().find(id);
   if (raft.role() != RaftRole::follower) {
     return std::string(name_of(raft.role()));
@@ -89,10 +89,10 @@ json::array store_to_json(const kv::StateMachine& store) {
 
 json::object memory_to_json(const scenarios::ScenarioCluster& cluster, const NodeId& id) {
   const replica::Replica& replica = cluster.replica_of(id);
-  const raft::Raft& raft = replica.raft();
+  const raft::State& raft = replica.raft();
   LogWriter entries(cluster.disk_of(id));
-  for (Index i = raft.log().base().index.next(); raft.log().contains(i); i = i.next()) {
-    entries.add(raft.log().at(i));
+  for (Index i = raft.log.base().index.next(); raft.log.contains(i); i = i.next()) {
+    entries.add(raft.log.at(i));
   }
   json::object progress;
   for (const NodeId& peer : cluster.node_ids()) {
@@ -100,19 +100,18 @@ json::object memory_to_json(const scenarios::ScenarioCluster& cluster, const Nod
       progress[peer.text] = {{"match", known->match().value}, {"next", known->next().value}};
     }
   }
-  const raft::Raft::ElectionTimer timer = raft.election_timer();
   return {{"role", role_of(raft, id)},
           {"term", raft.term().value},
-          {"vote", raft.vote().value_or(NodeId{}).text},
-          {"snapshot", raft.snapshot_position().index.value},
-          {"base", raft.log().base().index.value},
+          {"vote", raft.hard_state.vote.value_or(NodeId{}).text},
+          {"snapshot", raft.snapshot_position.index.value},
+          {"base", raft.log.base().index.value},
           {"entries", entries.finish()},
-          {"commit", raft.commit_index().value},
-          {"leader", raft.leader().value_or(NodeId{}).text},
+          {"commit", raft.commit_index.value},
+          {"leader", raft.leader.value_or(NodeId{}).text},
           {"votes", raft.votes_granted().size()},
           {"quorum", raft::quorum_size(raft.configuration().voters().size())},
-          {"timer_us", (timer.due - timer.start).count()},
-          {"timer_elapsed_us", (cluster.clock_of(id) - timer.start).count()},
+          {"timer_us", (raft.election_due - raft.election_timer_start).count()},
+          {"timer_elapsed_us", (cluster.clock_of(id) - raft.election_timer_start).count()},
           {"progress", std::move(progress)},
           {"store", store_to_json(replica.store())}};
 }
@@ -122,13 +121,13 @@ std::string describe_raft(const scenarios::ScenarioCluster& cluster, const NodeI
   if (!cluster.is_running(id)) {
     return "down";
   }
-  const raft::Raft& raft = cluster.replica_of(id).raft();
+  const raft::State& raft = cluster.replica_of(id).raft();
   std::string text = fmt::format("{} {} {} {} {}",
                                  name_of(raft.role()),
                                  raft.term().value,
-                                 raft.vote().value_or(NodeId{}).text,
-                                 raft.log().last_position().log_hash.value,
-                                 raft.commit_index().value);
+                                 raft.hard_state.vote.value_or(NodeId{}).text,
+                                 raft.log.last_position().log_hash.value,
+                                 raft.commit_index.value);
   for (const NodeId& voter : raft.votes_granted()) {
     text += " " + voter.text;
   }
@@ -156,7 +155,7 @@ json::array servers_to_json(const scenarios::ScenarioCluster& cluster,
 }
 
 std::string change_at(const scenarios::ScenarioCluster& cluster, const NodeId& id, Index index) {
-  const raft::Log& log = cluster.replica_of(id).raft().log();
+  const raft::Log& log = cluster.replica_of(id).raft().log;
   if (!log.contains(index)) {
     return "";
   }

@@ -1,6 +1,6 @@
 #include "viz/raft/scenarios/commands.hpp"
 
-#include "core/raft/raft.hpp"
+#include "core/raft/state.hpp"
 #include "viz/raft/sim/describe.hpp"
 
 #include <fmt/format.h>
@@ -587,7 +587,7 @@ void print_status(Session& session, Arguments& args) {
 
 void print_progress(Session& session, Arguments& args) {
   const NodeId id = take_running_server(session, args);
-  const raft::Raft& raft = session.cluster.replica_of(id).raft();
+  const raft::State& raft = session.cluster.replica_of(id).raft();
   for (const NodeId& peer : session.cluster.node_ids()) {
     if (const raft::Progress* progress = raft.progress_of(peer)) {
       session.cluster.print_line(fmt::format("{} has {} at match {} next {}",

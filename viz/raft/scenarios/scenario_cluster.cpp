@@ -1,6 +1,6 @@
 #include "viz/raft/scenarios/scenario_cluster.hpp"
 
-#include "core/raft/raft.hpp"
+#include "core/raft/state.hpp"
 #include "viz/raft/sim/describe.hpp"
 #include "viz/raft/sim/handshake.hpp"
 
@@ -250,11 +250,10 @@ void ScenarioCluster::play(Duration duration) {
 
 void ScenarioCluster::fire_timer(const NodeId& id) {
   Server& server = servers_.at(id);
-  const raft::Raft& raft = server.replica->raft();
-  const raft::Raft::ElectionTimer timer = raft.election_timer();
-  const Instant due = raft.is_leader() ? raft.deadline() : timer.due;
+  const raft::State& raft = server.replica->raft();
+  const Instant due = raft.is_leader() ? raft.deadline() : raft.election_due;
   const Instant earliest =
-      raft.is_leader() ? due : std::min(due, timer.start + options.election_timeout);
+      raft.is_leader() ? due : std::min(due, raft.election_timer_start + options.election_timeout);
   pause(earliest - clock_of(id));
   // The timeout has been drawn already, so only the server's monotonic clock can skip the rest.
   const Duration rest = std::max(due - clock_of(id), Duration::zero());

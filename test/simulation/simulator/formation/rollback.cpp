@@ -1,7 +1,7 @@
 #include "test/simulation/simulator/formation/rollback.hpp"
 
 #include "core/kv/command.hpp"
-#include "core/raft/raft.hpp"
+#include "core/raft/state.hpp"
 #include "viz/raft/sim/violation.hpp"
 
 #include <algorithm>

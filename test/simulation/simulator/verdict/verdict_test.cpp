@@ -1,4 +1,4 @@
-#include "core/raft/raft.hpp"
+#include "core/raft/state.hpp"
 #include "test/simulation/simulator/search/nemesis.hpp"
 #include "test/simulation/simulator/timeline/links.hpp"
 #include "test/simulation/simulator/timeline/reporters.hpp"
