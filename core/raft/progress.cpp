@@ -75,8 +75,7 @@ bool Progress::is_responsive(Instant now, const Options& options) const {
   return was_active_within(now, window) && !link_broken;
 }
 
-void Progress::quarantine() {
-  quarantined_ = true;
+void Progress::forget_match() {
   match_ = {};
   if (state_ != State::snapshot) {
     state_ = State::probe;

@@ -37,15 +37,6 @@ class Progress {
   // Returns the highest index that the follower is known to store (matchIndex), or 0.
   Index match() const { return match_; }
 
-  // Returns the match index that counts toward a commit quorum: match(), or 0 if quarantine() has
-  // excluded the follower from quorums because its disk was rolled back to an older copy.
-  Index quorum_match() const { return quarantined_ ? Index{} : match_; }
-
-  // Returns the highest heartbeat round that the follower has acknowledged, for confirming the
-  // leadership. Returns 0 if quarantine() has excluded the follower from quorums after a disk
-  // rollback.
-  std::uint64_t quorum_round() const { return quarantined_ ? 0 : acked_round; }
-
   // Returns the index of the next entry to send (nextIndex).
   Index next() const { return next_; }
 
@@ -81,10 +72,9 @@ class Progress {
   // earlier round are stale: they neither restart nor end the probing.
   void set_probe_round(std::uint64_t round) { probe_round_ = round; }
 
-  // Excludes the follower from quorums because its disk was rolled back: quorum_match() and
-  // quorum_round() return 0 for the rest of this object's life. Also resets match() and, unless a
-  // snapshot is being sent, returns to probing. Replication continues.
-  void quarantine();
+  // Resets match(), because the follower's disk was rolled back. Returns to probing, unless a
+  // snapshot is being sent.
+  void forget_match();
   // Returns true if a rejection shows that the follower has lost acknowledged entries: the rejected
   // index `prev` is at most match(), and the reply, whose ID is `message`, was sent after the last
   // acknowledgment. Always false in the snapshot state.
@@ -142,7 +132,6 @@ class Progress {
   Index next_;
   MessageId last_accept_id_;       // The ID of the newest reply that was an acknowledgment.
   std::uint64_t probe_round_ = 0;  // See set_probe_round().
-  bool quarantined_ = false;
   bool probe_sent_ = false;
   Inflight probe_;  // The unanswered probe, while `probe_sent_` is true.
   std::deque<Inflight> inflight_;

@@ -49,24 +49,18 @@ bool State::has_quorum_contact(Instant now) const {
 }
 
 bool State::has_quorum_acked(std::uint64_t round, const Configuration& proposed) const {
-  const std::vector<NodeId> voters = proposed.voters();
-  const auto acknowledged = std::ranges::count_if(voters, [&](const NodeId& id) {
-    const Progress* progress = progress_of(id);
-    return id == self || (progress != nullptr && progress->quorum_round() >= round);
-  });
-  return static_cast<std::size_t>(acknowledged) >= quorum_size(voters.size());
+  const std::vector<std::uint64_t> rounds = quorum_values(proposed, round, &Progress::acked_round);
+  return !rounds.empty() && majority_round(rounds) >= round;
 }
 
 std::optional<std::string> State::quorum_obstacle(const Configuration& proposed,
                                                   Instant now) const {
-  const std::vector<NodeId> voters = proposed.voters();
+  const std::vector<bool> voters = quorum_values(
+      proposed, true, [&](const Progress& peer) { return peer.is_responsive(now, options); });
   if (voters.empty()) {
     return "no voter would be left";
   }
-  const auto responsive =
-      static_cast<std::size_t>(std::ranges::count_if(voters, [&](const NodeId& id) {
-        return id == self || (is_peer_responsive(id, now) && !is_quarantined(id));
-      }));
+  const auto responsive = static_cast<std::size_t>(std::ranges::count(voters, true));
   if (responsive < quorum_size(voters.size())) {
     return "only " + std::to_string(responsive) + " of the " + std::to_string(voters.size()) +
            " remaining voters are reachable, which is not a quorum";
@@ -111,19 +105,19 @@ DiskSpace State::quorum_disk_space(Instant now) const {
       })) {
     return disk.space();
   }
-  std::size_t voters = 0;
-  std::size_t active = 0;
-  std::size_t with_space = 0;
-  for_each_voter([&](const Progress* peer) {
-    ++voters;
-    if (peer == nullptr ||
-        (peer->state() == Progress::State::replicate && peer->quorum_match() == peer->match() &&
-         peer->was_active_within(now, options.election_timeout))) {
-      ++active;
-      with_space += peer != nullptr && peer->lacks_space ? 0 : 1;
-    }
-  });
-  return with_space < std::min(active, quorum_size(voters)) ? DiskSpace::low : DiskSpace::enough;
+  const auto is_active = [&](const Progress& peer) {
+    return peer.state() == Progress::State::replicate &&
+           peer.was_active_within(now, options.election_timeout);
+  };
+  const auto count = [&](const auto& holds) {
+    return static_cast<std::size_t>(
+        std::ranges::count(quorum_values(configuration(), true, holds), true));
+  };
+  const std::size_t needed =
+      std::min(count(is_active), quorum_size(configuration().voters().size()));
+  const std::size_t with_space =
+      count([&](const Progress& peer) { return is_active(peer) && !peer.lacks_space; });
+  return with_space < needed ? DiskSpace::low : DiskSpace::enough;
 }
 
 std::uint64_t State::sustainable_write_rate(Instant now, std::uint64_t minority_rate_min) const {

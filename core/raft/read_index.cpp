@@ -102,18 +102,16 @@ void Raft::confirm_reads(StepContext& ctx) {
     return;
   }
   Leader& leader = leader_state();
-  std::vector<std::uint64_t> rounds;
-  rounds.reserve(state_.configuration().members.size());
-  state_.for_each_voter([&](const Progress* peer) {
-    rounds.push_back(peer == nullptr ? leader.round : peer->quorum_round());
-  });
-  if (majority_round(std::move(rounds)) < leader.active_read_round->number) {
+  if (majority_round(
+          state_.quorum_values(state_.configuration(), leader.round, &Progress::acked_round)) <
+      leader.active_read_round->number) {
     return;
   }
   const ReadRound confirmed = std::move(*leader.active_read_round);
   leader.active_read_round.reset();
   for (auto& [peer, progress] : leader.peers) {
-    progress.confirmed_last_read = progress.quorum_round() >= confirmed.number;
+    progress.confirmed_last_read =
+        progress.acked_round >= confirmed.number && !state_.is_quarantined(peer);
   }
   add_confirmed_reads(confirmed.last_read, confirmed.index);
   for (const auto& [peer, request] : confirmed.peer_reads) {

@@ -13,6 +13,7 @@
 #include "core/raft/rollback_records.hpp"
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <set>
 #include <string>
@@ -154,6 +155,33 @@ struct State {
 
   // ---- Followers and quorums (quorum.cpp) ----
 
+  // Who counts toward a quorum: the voters of the configuration, unless they are quarantined. A
+  // learner does not count, and neither does a leader that is being removed.
+  //
+  // Returns one value for each voter of `members`: `own` for this server, `value_of(progress)` for
+  // a peer that counts, and zero for any other. Commits, reads and membership changes are decided
+  // from these values. Leader only.
+  template <class Value, class Projection>
+  std::vector<Value> quorum_values(const Configuration& members,
+                                   Value own,
+                                   const Projection& value_of) const {
+    std::vector<Value> values;
+    values.reserve(members.members.size());
+    for (const auto& [id, member] : members.members) {
+      if (member.role != MemberRole::voter) {
+        continue;
+      }
+      if (id == self) {
+        values.push_back(own);
+        continue;
+      }
+      const Progress* peer = progress_of(id);
+      values.push_back(peer != nullptr && !is_quarantined(id) ? std::invoke(value_of, *peer)
+                                                              : Value{});
+    }
+    return values;
+  }
+
   // Returns the replication progress of `peer`, or null if this server is not the leader or `peer`
   // is not another member.
   const Progress* progress_of(const NodeId& peer) const;
@@ -191,7 +219,8 @@ struct State {
   // voter's disk were full, not even a delete could commit. Leader only.
   DiskSpace quorum_disk_space(Instant now) const;
 
-  // Calls `visit(const Progress*)` for each voter, with null for this server. Leader only.
+  // Calls `visit(const Progress*)` for each voter, with null for this server. It includes the
+  // quarantined ones, so it serves only estimates of speed and reachability. Leader only.
   template <class Visitor>
   void for_each_voter(Visitor visit) const {
     auto peer = leader_state().peers.begin();  // Both maps are sorted by node ID.
