@@ -80,9 +80,16 @@ const Report* find_quorum(const View& view, const std::vector<Report>& reports) 
 }
 
 // Returns true if the running members have no leader, and know that too few voters are intact.
-bool is_majority_rolled_back(const View& view, const std::vector<Report>& reports) {
-  bool is_known = false;
+// Only the member itself knows that its disk has lost fsynced writes.
+bool is_majority_rolled_back(const NodeId& self,
+                             const View& view,
+                             const std::vector<Report>& reports) {
   std::set<NodeId> rolled_back;
+  if (view.is_rolled_back && view.configuration.is_voter(self)) {
+    rolled_back.insert(self);
+  }
+  std::size_t voters = 0;
+  bool is_found = false;
   for (const Report& other : reports) {
     if (other.cluster != view.cluster) {
       continue;
@@ -92,11 +99,11 @@ bool is_majority_rolled_back(const View& view, const std::vector<Report>& report
     }
     if (other.is_rolled_back && other.configuration.is_voter(other.node)) {
       rolled_back.insert(other.node);
-      is_known = is_known || 2 * rolled_back.size() >= other.configuration.voters().size();
     }
-    is_known = is_known || other.is_majority_rolled_back;
+    voters = std::max(voters, other.configuration.voters().size());
+    is_found = is_found || other.is_majority_rolled_back;
   }
-  return is_known;
+  return is_found || (voters > 0 && 2 * rolled_back.size() >= voters);
 }
 
 }  // namespace
@@ -173,7 +180,7 @@ Decision Formation::decide_as_member(const View& view, const Reports& reports) c
     return {Rule::evicted};
   }
   // After a rollback, neither the number of running voters nor their terms say which data to keep.
-  const bool is_stopped_by_rollback = is_majority_rolled_back(view, reports);
+  const bool is_stopped_by_rollback = is_majority_rolled_back(settings_.name, view, reports);
   const bool wants_force = !view.is_running && settings_.force && !record_.has_forced;
   if (wants_force && is_stopped_by_rollback) {
     return {Rule::rolled_back_majority};

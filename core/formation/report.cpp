@@ -88,8 +88,11 @@ View view_of(const raft::Identity& identity, const replica::RecoveredState& stor
     }
   }
   const Member* self = view.configuration.find(identity.node);
-  if (stored.damaged_incarnation != Incarnation{} &&
-      (self == nullptr || self->min_incarnation <= stored.damaged_incarnation)) {
+  const auto is_still_lost = [self](Incarnation lost) {
+    return lost != Incarnation{} && (self == nullptr || self->min_incarnation <= lost);
+  };
+  view.is_rolled_back = is_still_lost(stored.lost_incarnation);
+  if (is_still_lost(stored.damaged_incarnation)) {
     view.awaits_readmission = true;
     view.has_data = true;
     view.may_have_writes = true;
@@ -109,13 +112,13 @@ View view_of(const raft::Identity& identity, const replica::Replica& replica, In
           .last_index = status.last_index,
           .last_term = status.last_term,
           .configuration_index = replica.configuration_index(),
+          .is_rolled_back = status.is_rolled_back,
           .is_running = true,
           .is_committed = replica.configuration_is_committed(),
           .has_leader = has_leader,
           .is_current = has_leader && status.is_caught_up(),
           .has_recovered = !status.is_recovering(),
           .is_leader = status.role == RaftRole::leader,
-          .is_rolled_back = status.is_rolled_back,
           .is_majority_rolled_back = status.is_majority_rolled_back,
           .disputed_entry = status.disputed_index != Index{}
                                 ? replica.position_at(status.disputed_index)

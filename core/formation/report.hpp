@@ -76,6 +76,7 @@ struct View {
   // The store was repaired, and no leader has readmitted it yet. It counts as having data, although
   // its log may be empty and its configuration old.
   bool awaits_readmission = false;
+  bool is_rolled_back = false;  // The node knows that it has lost writes, and is not readmitted.
 
   // The other fields are set only while the replica runs.
   bool is_running = false;
@@ -84,8 +85,7 @@ struct View {
   bool is_current = false;     // It has also caught up.
   bool has_recovered = false;  // It has applied an entry of a current term since its start.
   bool is_leader = false;
-  bool is_rolled_back = false;           // See kv::StatusResponse.
-  bool is_majority_rolled_back = false;  // Likewise.
+  bool is_majority_rolled_back = false;  // See kv::StatusResponse.
   // The last committed entry, if a leader seems to lack it. A forged message can cause that.
   std::optional<Position> disputed_entry{};
 };

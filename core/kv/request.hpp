@@ -498,7 +498,7 @@ struct StatusResponse {
   // Milliseconds since the last message from a leader: 0 on the leader, -1 if there was none.
   std::int64_t leader_contact_ms = -1;
   bool is_rolled_back = false;           // See raft::State::is_rolled_back().
-  bool is_majority_rolled_back = false;  // See raft::State::is_majority_rolled_back().
+  bool is_majority_rolled_back = false;  // This member is an intact voter, and has found that.
   Index disputed_index;                  // See raft::State::disputed_index().
   Index recent_leader_commit;            // A recent commit index of the leader, or 0 if unknown.
   DiskSpace disk_space = DiskSpace::enough;

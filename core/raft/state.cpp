@@ -64,7 +64,7 @@ bool State::is_rolled_back() const {
 }
 
 bool State::is_majority_rolled_back() const {
-  return rollbacks.is_majority_rolled_back(configuration());
+  return rollbacks.is_majority_rolled_back(configuration(), term());
 }
 
 // A leader's log is authoritative, even if a forged request disputed it earlier.

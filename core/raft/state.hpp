@@ -142,7 +142,8 @@ struct State {
   // by an older copy), and no leader has yet readmitted this server by making it a learner.
   // Meanwhile this server neither votes nor campaigns. See rollback_records.hpp.
   bool is_rolled_back() const;
-  // Returns true if this server knows of so many rolled-back voters that no leader can be elected.
+  // Returns true if this server has found so many peers rolled back that no majority is intact. The
+  // evidence of a server that has been absent may be outdated.
   bool is_majority_rolled_back() const;
   // Returns true if the votes and acknowledgments of `peer` do not count, because of a rollback.
   bool is_quarantined(const NodeId& peer) const;

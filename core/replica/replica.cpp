@@ -350,7 +350,9 @@ kv::StatusResponse Replica::Impl::status(Instant now) const {
   response.leader_changes = leader_.leader_changes();
   response.rejected_messages = raft_.state().rejected_messages;
   response.is_rolled_back = raft_.state().is_rolled_back();
-  response.is_majority_rolled_back = raft_.state().is_majority_rolled_back();
+  // A learner may have missed readmissions, and a rolled-back member may not know all voters.
+  response.is_majority_rolled_back =
+      response.is_voter && !response.is_rolled_back && raft_.state().is_majority_rolled_back();
   response.disputed_index = raft_.state().disputed_index();
   if (raft_.state().is_leader()) {
     response.leader_contact_ms = 0;

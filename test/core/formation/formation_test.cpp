@@ -242,6 +242,33 @@ TEST_CASE("a force is ignored while a majority of the voters is electing a leade
   CHECK(decide({running("b"), running("b")}) == Rule::force);
 }
 
+TEST_CASE("a force is refused beside members that know of a rolled-back majority") {
+  View member{.cluster = {"old"}, .storage_id = {1}, .has_data = true};
+  for (const char* name : {"a", "b", "c"}) {
+    member.configuration.members[{name}].role = MemberRole::voter;
+  }
+  std::vector<Report> others;
+  for (const std::string name : {"b", "c"}) {
+    others.push_back({.node = {name},
+                      .cluster = {"old"},
+                      .configuration = member.configuration,
+                      .is_established = true,
+                      .endpoint = {name + ":2380"}});
+  }
+  const auto decide = [&] {
+    Settings settings = settings_of("a", "abc");
+    settings.force = true;
+    Formation formation(settings, {});
+    return decide_after_listening(formation, others, member);
+  };
+  others[0].is_rolled_back = true;
+  REQUIRE(decide() == Rule::ignore_force);
+  SUBCASE("both others know of their own rollback") { others[1].is_rolled_back = true; }
+  SUBCASE("an intact member has found both") { others[1].is_majority_rolled_back = true; }
+  SUBCASE("this member's disk has lost fsynced writes too") { member.is_rolled_back = true; }
+  CHECK(decide() == Rule::rolled_back_majority);
+}
+
 TEST_CASE("of two members with equal logs that are forced at once, only one goes ahead") {
   const View member{.cluster = {"old"}, .storage_id = {1}, .has_data = true};
   const auto make_forced = [](const std::string& name) {

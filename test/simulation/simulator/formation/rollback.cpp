@@ -51,6 +51,7 @@ class MajorityRollback {
     *is_watching = false;
 
     require_writes_kept();
+    require_leader_or_advice();
     force_survivor();
   }
 
@@ -100,10 +101,9 @@ class MajorityRollback {
   }
 
   bool knows_of_majority(const Machine& machine) const {
-    return machine.is_running() && machine.node->replica().raft().is_majority_rolled_back();
+    return machine.is_running() && world_.view_of(machine).is_majority_rolled_back;
   }
 
-  // Only a leader can detect a live copy, and that member then goes on to vote.
   bool has_quarantined_majority(const Machine& machine) const {
     if (!machine.is_running()) {
       return false;
@@ -122,7 +122,7 @@ class MajorityRollback {
         return;
       }
       if (std::ranges::none_of(members_, [this](const Machine* machine) {
-            return knows_of_majority(*machine) || has_quarantined_majority(*machine);
+            return has_quarantined_majority(*machine);
           })) {
         watch_for_detection(is_watching);
         return;
@@ -139,6 +139,20 @@ class MajorityRollback {
         return key;
       });
     }
+  }
+
+  void require_leader_or_advice() const {
+    std::size_t rolled_back = 0;
+    for (const Machine* machine : members_) {
+      const formation::View view = world_.view_of(*machine);
+      if (!view.is_running || view.has_leader || view.is_majority_rolled_back) {
+        return;
+      }
+      rolled_back += view.is_rolled_back ? 1U : 0U;
+    }
+    require(2 * rolled_back >= members_.size(),
+            "a cluster that a rollback has stopped says so",
+            [&] { return cluster_.text; });
   }
 
   void force_survivor() {
