@@ -223,6 +223,7 @@ ARCHIVE_REMEDIES = {
         "a_bump_past_the_latest_revision_overtakes_a_store_that_is_ahead_of_the_clock",
     "store/archive: Replace it from a copy": "a_damaged_file_can_be_replaced_from_a_copy_or_moved_away",
     "viz/keys/revert: To restore one anyway": "pods_and_jobs_are_left_to_their_controllers_unless_their_keys_are_named",
+    "viz/keys/revert: stop it on every control-plane node": "only_force_writes_an_object_while_the_lease_is_renewed",
     "viz/keys/revert: Use -force only if": "a_secret_with_a_retired_encryption_key_is_skipped_unless_forced",
 }
 
@@ -247,7 +248,7 @@ NOT_REMEDIES = {
     "The advice is about Kubernetes. archive_kubernetes_test.py follows it.": [
         "viz/keys/revert: Pause Kubernetes first"],
     "A test tool speaks of its own faults and keys.": [
-        "cmd/chaos/", "cmd/client/bench.cpp", "net/rest/chaos.cpp"],
+        "cmd/chaos/", "net/rest/chaos.cpp"],
     "A scenario acts only on simulated servers.": ["viz/raft/lessons/", "viz/raft/scenarios/", "viz/raft/sim/"],
     "The caller is asked to make its own request smaller.": [
         "core/replica/requests/admission_control.cpp: delete some of them",
