@@ -229,8 +229,8 @@ class RolledBackDisks(unittest.TestCase):
                 shutil.move(node.directory + "-kept", node.directory)
             for node in cluster.nodes:
                 node.start()
-            wait_until("the cause and the advice in the first line", lambda: re.match(
-                rb".*a majority was rolled back.*stop all members.*Choosing the survivor",
+            wait_until("the cause and the advice in the headline", lambda: re.search(
+                rb"Writes are unavailable.*a majority was rolled back.*stop all members.*Choosing the survivor",
                 cluster.client("status").stdout))
             for node in cluster.nodes:
                 wait_until("the advice", lambda: re.search("no leader;.*Choosing the survivor", node.stderr()))
