@@ -99,8 +99,9 @@ int run_program(const std::vector<std::string>& arguments) {
       [&](const cli::Invocation& invocation) { return run_check(flags, invocation); });
   try {
     cli::CommandLine line(command, cli::process_environment);
-    line.parse(arguments);
-    return line.run(cli::process_streams(cli::process_environment));
+    const cli::Streams streams = cli::process_streams(cli::process_environment);
+    line.parse(arguments, streams);
+    return line.run(streams);
   } catch (const std::exception& error) {
     std::cerr << command.name() << ": " << error.what() << "\n";
     return exit_usage;
