@@ -206,7 +206,8 @@ void print_result(const FinalState& state,
   if (losses.empty()) {
     std::cout
         << "To lose no write, stop all members and export each. Take the file with the highest "
-           "term and, among those, the highest index.\n";
+           "term and, among those, the highest index. If a disk was rolled back to an older copy, "
+           "ignore the terms, and compare the keys.\n";
   } else {
     std::cout << "This file may be incomplete, so prefer the export of an undamaged member. On "
                  "etcd, restore it with --bump-revision and --mark-compacted.\n";

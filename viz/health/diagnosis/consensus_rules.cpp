@@ -61,15 +61,16 @@ bool has_disruptive_fault(const Evaluation& evaluation) {
 }
 
 // A member whose disk has lost fsynced writes is the only one that knows of that.
-bool is_majority_rolled_back(const Evaluation& evaluation, std::size_t voters) {
-  std::size_t rolled_back = 0;
-  for (const auto& [id, report] : evaluation.current()) {
-    if (report->is_majority_rolled_back) {
-      return true;
-    }
-    rolled_back += report->is_voter() && report->is_rolled_back ? 1U : 0U;
-  }
-  return 2 * rolled_back >= voters;
+std::size_t count_rolled_back_voters(const Evaluation& evaluation) {
+  return static_cast<std::size_t>(std::ranges::count_if(
+      evaluation.current(),
+      [](const auto& entry) { return entry.second->is_voter() && entry.second->is_rolled_back; }));
+}
+
+bool has_found_rolled_back_majority(const Evaluation& evaluation) {
+  return std::ranges::any_of(evaluation.current(), [](const auto& entry) {
+    return entry.second->is_majority_rolled_back;
+  });
 }
 
 }  // namespace
@@ -125,13 +126,14 @@ void check_quorum(Evaluation& evaluation) {
        .sample = fmt::format("leaderless_us={}", duration_us)},
       duration_us,
       duration_us);
-  if (is_majority_rolled_back(evaluation, voters)) {
+  const std::size_t rolled_back = count_rolled_back_voters(evaluation);
+  if (2 * rolled_back >= voters || has_found_rolled_back_majority(evaluation)) {
     finding.explanation =
         "No leader is elected, because a majority was rolled back to older disks.";
-    finding.advice = fmt::format("To go on, {}.", survivor_advice);
+    finding.advice = fmt::format("To recover, {}.", survivor_advice);
     return;
   }
-  if (2 * std::max(members.size(), reached) <= voters) {
+  if (2 * std::max(members.size(), reached) <= voters + 2 * rolled_back) {
     finding.advice = missing_voters_advice;
     if (std::ranges::any_of(members, [&](const std::string& id) {
           return has_injected_partition(*evaluation.current().at(id));

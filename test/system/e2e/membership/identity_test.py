@@ -238,7 +238,7 @@ class RolledBackDisks(unittest.TestCase):
             survivor.kill()
             survivor.start("-force-new-cluster")
             self.assertEqual(survivor.process.wait(15), 4)
-            self.assertRegex(survivor.stderr(), "cannot start.*a majority was rolled back.*Choosing the survivor")
+            self.assertRegex(survivor.stderr(), "graftd node: a majority was rolled back.*Choosing the survivor")
             for node in cluster.nodes:
                 node.kill()
             survivor.start("-force-new-cluster")

@@ -5,6 +5,7 @@
 #include <boost/json/parse.hpp>
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -460,6 +461,12 @@ TEST_CASE_FIXTURE(ThreeReports, "a rolled-back majority is named instead of the 
   }
   a.is_rolled_back = true;
   REQUIRE(verdict_of({a, b, c}).details.contains("Check the network"));
+  MemberReport without_b = c;
+  MemberReport older_without_b = a;
+  for (MemberReport* report : {&without_b, &older_without_b}) {
+    std::ranges::find(report->peers, "b", &health::PeerMetrics::id)->lost = true;
+  }
+  CHECK(verdict_of({older_without_b, without_b}).details.contains("Start or resume the other"));
   std::vector<MemberReport> reports;
   SUBCASE("only the witness reports") {
     c.is_majority_rolled_back = true;
