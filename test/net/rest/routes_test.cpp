@@ -194,7 +194,6 @@ TEST_CASE("POST /key accepts only a JSON object of strings") {
                            R"({"a":"\ud800"})",
                            R"({"a":"\x"})",
                            "{\"a\":\"b\"} /* comment */",
-                           "\xef\xbb\xbf{\"a\":\"b\"}",
                            "user=kj"}) {
     CAPTURE(body);
     const http::Response response = expect_rejection(make_request("POST", "/key", body));
@@ -203,6 +202,12 @@ TEST_CASE("POST /key accepts only a JSON object of strings") {
     CHECK(error_json(response).at("retryable") == false);
     CHECK(error_json(response).at("message").as_string().size() > 20);
   }
+}
+
+TEST_CASE("a body from a file may begin with a byte order mark") {
+  const auto put =
+      parse_as<kv::PutRequest>(make_request("POST", "/key", "\xef\xbb\xbf{\"a\":\"b\"}"));
+  CHECK(put.pairs == std::vector<kv::PutOp>{{"a", "b"}});
 }
 
 TEST_CASE("any JSON string may be a key or a value") {
