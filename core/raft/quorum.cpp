@@ -55,8 +55,9 @@ bool State::has_quorum_acked(std::uint64_t round, const Configuration& proposed)
 
 std::optional<std::string> State::quorum_obstacle(const Configuration& proposed,
                                                   Instant now) const {
-  const std::vector<bool> voters = quorum_values(
-      proposed, true, [&](const Progress& peer) { return peer.is_responsive(now, options); });
+  const std::vector<bool> voters = quorum_values(proposed, /*own=*/true, [&](const Progress& peer) {
+    return peer.is_responsive(now, options);
+  });
   if (voters.empty()) {
     return "no voter would be left";
   }
@@ -111,7 +112,7 @@ DiskSpace State::quorum_disk_space(Instant now) const {
   };
   const auto count = [&](const auto& holds) {
     return static_cast<std::size_t>(
-        std::ranges::count(quorum_values(configuration(), true, holds), true));
+        std::ranges::count(quorum_values(configuration(), /*own=*/true, holds), true));
   };
   const std::size_t needed =
       std::min(count(is_active), quorum_size(configuration().voters().size()));

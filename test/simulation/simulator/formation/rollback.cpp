@@ -166,7 +166,7 @@ class MajorityRollback {
       return machine != &survivor && knows_of_majority(*machine);
     });
     if (others_know) {
-      admin_.force(survivor, false);
+      admin_.force(survivor, /*is_confirmed=*/false);
       admin_.run_until("a force beside a rolled-back majority is refused", [&] {
         return survivor.has_exited && survivor.last_rule == formation::Rule::rolled_back_majority;
       });
@@ -174,7 +174,7 @@ class MajorityRollback {
     for (Machine* machine : members_) {
       world_.stop(*machine);
     }
-    admin_.force(survivor, false);
+    admin_.force(survivor, /*is_confirmed=*/false);
     admin_.run_until("the survivor has its writes", [&] {
       return survivor.is_running() && survivor.cluster != cluster_ &&
              std::ranges::all_of(expected, [&](const std::string& key) {
