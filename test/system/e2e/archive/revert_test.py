@@ -149,7 +149,7 @@ class RevertGraftd(ArchiveCase):
         self.assertEqual(self.revisions(), {})
         listed = output("client", *command.split(), "-from", archive.path, namespace)
         marked = int(re.search(r"(?m)^(\d+) .* put .*\n(?: .*\n)*? +\+ +deletionTimestamp", listed)[1])
-        self.assertIn("name is empty", self.revert("-namespace", "", "/", *past, late, exit_code=2))
+        self.assertIn("an empty value", self.revert("-namespace", "", "/", *past, late, exit_code=2))
         self.revert(pod, *past, late, "-force")
         self.assertEqual(list(self.revisions()), [pod])
         self.assertIn("To keep one, revert its key with -exact",
