@@ -89,7 +89,8 @@ IncarnationsFile read_incarnations_file(const DataDirectory& directory, raft::Id
         directory.path_of(incarnations_file_name) + " is damaged: it does not match its checksum",
         ". Restore an intact copy of the "
         "whole directory as it was when the node last stopped; or delete this file, "
-        "if you are sure that the directory was not restored from an older copy");
+        "if you are sure that the directory was not restored from an older copy. The other "
+        "members then take it for one, which stops a cluster of two voters until you force it");
   }
   auto file = decode_incarnations(*bytes, identity);
   if (!file) {

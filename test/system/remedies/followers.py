@@ -151,7 +151,8 @@ def save_last_copy(cluster, advice):
 
 def delete_damaged_file(cluster, advice):
     os.unlink(advice.says(r"(/\S+) is damaged.* delete this file"))
-    advice.member.boot()
+    advice.says("stops a cluster of two voters until you force it")
+    choose_the_survivor(cluster, Advice(advice.member.boot()).read("Choosing the survivor"))
 
 
 def start_others_and_replace(cluster, advice):
