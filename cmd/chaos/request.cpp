@@ -18,7 +18,8 @@ namespace {
 std::vector<std::string> split_commas(const std::vector<std::string>& lists) {
   std::vector<std::string> items;
   for (const std::string& list : lists) {
-    if (list.find_first_not_of(',') == std::string::npos) {  // It would select all peers.
+    // A list without names would select all peers.
+    if (list.find_first_not_of(',') == std::string::npos) {
       throw cli::UsageError(fmt::format("the list \"{}\" names no peer", list));
     }
     std::size_t begin = 0;

@@ -9,7 +9,7 @@
 #include <set>
 #include <utility>
 
-// What a server keeps in each of its roles, and loses when it leaves that role.
+// The state of each role. A server discards that state when it leaves the role.
 
 namespace graftd::raft {
 

@@ -46,9 +46,10 @@ Configuration State::peers_to_connect() const {
 // A learner never becomes a pre-candidate, so the role alone is not enough: the time since the last
 // contact is checked too.
 std::optional<NodeId> State::live_leader(Instant now) const {
-  const bool is_heard = !std::holds_alternative<PreCandidate>(role_state) && last_leader_contact &&
-                        now - *last_leader_contact <= 2 * options.election_timeout;
-  return is_leader() || is_heard ? leader : std::nullopt;
+  const bool has_contact = !std::holds_alternative<PreCandidate>(role_state) &&
+                           last_leader_contact &&
+                           now - *last_leader_contact <= 2 * options.election_timeout;
+  return is_leader() || has_contact ? leader : std::nullopt;
 }
 
 std::set<NodeId> State::votes_granted() const {

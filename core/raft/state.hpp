@@ -36,7 +36,7 @@ struct ConfirmedReads {
   Index index;  // The reads may be served once the entry at this index has been applied.
 };
 
-// What one server knows, and what follows from that. Only Raft (raft.hpp) changes it. All other
+// The Raft state of one server, with its queries. Only Raft (raft.hpp) changes it. All other
 // code gets the read-only view Raft::state(), and keeps no pointer into it across a call of Raft.
 struct State {
   NodeId self;
@@ -156,7 +156,7 @@ struct State {
 
   // ---- Followers and quorums (quorum.cpp) ----
 
-  // Who counts toward a quorum: the voters of the configuration, unless they are quarantined. A
+  // The voters of the configuration count toward a quorum, unless they are quarantined. A
   // learner does not count, and neither does a leader that is being removed.
   //
   // Returns one value for each voter of `members`: `own` for this server, `value_of(progress)` for

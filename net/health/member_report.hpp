@@ -170,7 +170,7 @@ struct MemberReport {
   std::string address{};  // For clients.
   Service service{};
   bool is_rolled_back = false;  // Its directory is an older copy, and it awaits readmission.
-  bool is_majority_rolled_back = false;  // It knows that too few voters are intact for an election.
+  bool is_majority_rolled_back = false;  // The member has found too few intact voters.
   std::int64_t stalled_us = 0;  // How long its log has had entries of which none was applied.
   std::string settings{};       // "name=value ..." for those that all members should share.
   std::optional<std::int64_t> uptime_us{};

@@ -120,8 +120,8 @@ std::string read_password(const Streams& streams, const std::string& user) {
     ::tcsetattr(STDIN_FILENO, TCSAFLUSH, &no_echo);
     streams.err << "Password for " << user << ": " << std::flush;
   }
-  std::setvbuf(
-      stdin, nullptr, _IONBF, 0);  // The rest belongs to a program that inherits the input.
+  // The rest of the input belongs to a program that inherits it, so none may be buffered.
+  std::setvbuf(stdin, nullptr, _IONBF, 0);
   std::string line;
   for (char c = 0; line.size() <= line_bytes_max && streams.in.get(c) && c != '\n';) {
     line += c;

@@ -48,7 +48,8 @@ std::size_t http_threads_default() {
 Duration parse_timeout(const std::string& flag, const std::string& text) {
   constexpr Duration timeout_max = std::chrono::hours(1);
   constexpr Duration timeout_min = std::chrono::milliseconds(1);
-  const Duration duration = cli::parse_duration_flag(flag, to_lower(text));  // No M means months.
+  // A timeout is at most an hour, so a capital M can only mean minutes.
+  const Duration duration = cli::parse_duration_flag(flag, to_lower(text));
   if (duration < timeout_min || duration > timeout_max) {
     throw cli::UsageError(fmt::format("{}: {} is not between 1ms and 1h", flag, text));
   }

@@ -266,7 +266,8 @@ void SnapshotSender::send_chunk(StepContext& ctx,
   chunk.request.acknowledged = transfer.acknowledged;
   transfer.sent_bytes += chunk.request.data.size();
   transfer.on_progress(ctx.now.mono);
-  raft_.send_message(ctx, peer, chunk.request);  // It has only committed entries.
+  // A snapshot holds only committed entries, so a chunk need not wait for this server's disk.
+  raft_.send_message(ctx, peer, chunk.request);
 }
 
 void SnapshotSender::on_snapshot_reply(StepContext& ctx,

@@ -46,7 +46,7 @@ class Recording {
   explicit Recording(std::function<void()> on_progress = [] {});
 
   // Copies the events among the whole lines in `text`, and counts all lines in `stats`. Each line
-  // is judged by itself, and may begin with a byte order mark.
+  // is validated by itself, and may begin with a byte order mark.
   void add_lines(std::string_view text, FileStats& stats);
 
   // Sorts the events, and calls `on_line` for each.
