@@ -173,8 +173,10 @@ class OutagesOfGraftd(ArchiveCase):
 
     def test_the_log_says_until_when_repeated_gaps_delay_a_base_and_a_restart_ends_the_wait(self):
         source, archive = self.start_source()
-        for _ in range(2):
-            archive.start().catch_up().kill()  # A clean stop would end the delays.
+        for bases in (1, 2):
+            # A base is visible before the archiver has counted it, which it does before it logs the base.
+            archive.start().catch_up().wait("a counted base", lambda: archive.log().count("saved a base") == bases)
+            archive.kill()  # A clean stop would end the delays.
             source.put(b"key")
             source.put(b"key")
             compact(source, source.put(b"key"))
