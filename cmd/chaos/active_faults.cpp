@@ -1,6 +1,6 @@
 #include "cmd/chaos/active_faults.hpp"
 
-#include "cmd/chaos/node_links.hpp"
+#include "cmd/chaos/node_faults.hpp"
 #include "cmd/chaos/signals.hpp"
 #include "cmd/chaos/status.hpp"
 #include "cmd/cli/parsing/usage_error.hpp"
@@ -81,17 +81,16 @@ void add_node_faults(Host& host, const Node& node, FaultList& list) {
                            .effect = "its in-process faults cannot be read meanwhile"});
     return;
   }
-  for (const ActiveLinkFault& fault : list_on_node(host, node)) {
-    ListedFault listed{
-        .id = fault.link.id,
-        .method = "in-process",
-        .kind = fault.kind,
-        .node = node.name,
-        .text = describe(fault.link, node.name),
-        .effect = fmt::format("matched {} messages, dropped {}", fault.matched, fault.dropped),
-        .details = {{"messages", fault.matched}, {"drops", fault.dropped}}};
-    if (fault.link.duration) {
-      listed.left_ms = *fault.link.duration / std::chrono::milliseconds(1);
+  for (const ActiveNodeFault& fault : list_on_node(host, node)) {
+    ListedFault listed{.id = fault.id,
+                       .method = "in-process",
+                       .kind = fault.kind,
+                       .node = node.name,
+                       .text = fault.description,
+                       .effect = fault.effect,
+                       .details = fault.details};
+    if (fault.time_left) {
+      listed.left_ms = *fault.time_left / std::chrono::milliseconds(1);
     }
     list.faults.push_back(std::move(listed));
   }
@@ -160,16 +159,15 @@ void clear_node(Host& host,
                 const Output& output,
                 ClearResult& result) {
   const std::vector<std::string>& ids = options.operands;
-  for (const ActiveLinkFault& fault : list_on_node(host, node)) {
-    if (!ids.empty() && !std::ranges::contains(ids, fault.link.id)) {
+  for (const ActiveNodeFault& fault : list_on_node(host, node)) {
+    if (!ids.empty() && !std::ranges::contains(ids, fault.id)) {
       continue;
     }
-    result.found.insert(fault.link.id);
+    result.found.insert(fault.id);
     try {
       clear_on_node(host, node, fault, options.dry_run, output);
     } catch (const Error& error) {
-      output.err << fmt::format(
-          "graftd chaos: fault {} remains: {}\n", fault.link.id, error.what());
+      output.err << fmt::format("graftd chaos: fault {} remains: {}\n", fault.id, error.what());
       result.exit_code = ExitCode::undo_failed;
     }
   }

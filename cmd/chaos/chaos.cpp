@@ -4,7 +4,7 @@
 #include "cmd/chaos/doctor.hpp"
 #include "cmd/chaos/host.hpp"
 #include "cmd/chaos/injector.hpp"
-#include "cmd/chaos/node_links.hpp"
+#include "cmd/chaos/node_faults.hpp"
 #include "cmd/chaos/options.hpp"
 #include "cmd/chaos/request.hpp"
 #include "cmd/chaos/signals.hpp"
@@ -58,10 +58,10 @@ ExitCode inject_in_process(const Options& options,
                            Host& host,
                            const Output& output) {
   const ExitCode exit_code = apply_on_nodes(host, request, output);
-  Command undo{.argv = {"clear", request.parts.front().link.id}};
+  Command undo{.argv = {"clear", request.id}};
   if (parse_node_address(options.target)) {
     undo.argv.insert(undo.argv.end(), {"-on", options.target});
-  } else if (selects_node(options)) {
+  } else if (selects_node(options) && options.target != target_cluster) {
     undo.argv.insert(undo.argv.end(), {"-on", request.parts.front().node.name});
   }
   print_undo(options, undo, output);
@@ -147,6 +147,9 @@ ExitCode run_subcommand(const Options& options, Host& host, const Output& output
   }
   if (name == "split") {
     return inject_in_process(options, make_split_request(options, cluster, host), host, output);
+  }
+  if (name == "clients") {
+    return inject_in_process(options, make_clients_request(options, cluster, host), host, output);
   }
   if (selects_node(options)) {
     return inject_in_process(options, make_node_request(options, cluster, host), host, output);

@@ -11,8 +11,8 @@
 //
 //  * Kernel faults delay, drop, duplicate, corrupt, reorder or rate-limit this machine's packets
 //    with tc and netem, or block them with nftables. They require CAP_NET_ADMIN.
-//  * In-process faults (`-on NODE`, `split`) affect the Raft messages of nodes that were started
-//    with -chaos. They are set through the node's HTTP API and need no privilege (node_links.hpp).
+//  * In-process faults (`-on NODE`, `split`, `clients`) affect the Raft messages or the clients of
+//    nodes with -chaos. They are set through the HTTP API and need no privilege (node_faults.hpp).
 //  * Process faults kill, pause or resume a node on this machine with a signal (signals.hpp).
 //
 // cluster.hpp finds nodes by name, and active_faults.hpp lists and clears faults of all kinds.

@@ -94,6 +94,12 @@ std::vector<Subcommand> fault_subcommands() {
        "partition the cluster into these nodes and the others",
        "graftd chaos split node0,node1",
        {"endpoints", "for", "detach", "dry-run", "id", "json"}},
+      {"clients",
+       "lose|late|watch|lease",
+       "make the nodes lose replies, apply writes late, break watches or let leases expire",
+       "graftd chaos clients lose -for 30s\n"
+       "graftd chaos clients watch -on node1 -seed 7",
+       {"on", "for", "detach", "dry-run", "id", "json", "seed"}},
   };
 }
 
@@ -190,7 +196,7 @@ void declare_target_flags(FlagDeclarer& declarer, Options& options) {
                   "NODE",
                   options.target,
                   "a node's name or HOST:PORT, `leader`, or `local` for this machine's kernel; "
-                  "status and clear also take `cluster`");
+                  "status, clear and clients also take `cluster`");
   declarer.option(
       "endpoints",
       "HOST:PORT,...",

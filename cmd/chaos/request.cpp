@@ -1,6 +1,8 @@
 #include "cmd/chaos/request.hpp"
 
 #include "cmd/chaos/host.hpp"
+#include "cmd/chaos/node_clients.hpp"
+#include "cmd/chaos/node_links.hpp"
 #include "cmd/cli/parsing/usage_error.hpp"
 
 #include <boost/json.hpp>
@@ -10,6 +12,7 @@
 #include <algorithm>
 #include <array>
 #include <iterator>
+#include <ranges>
 #include <set>
 
 namespace graftd::chaos {
@@ -305,12 +308,12 @@ std::vector<std::string> other_members(Cluster& cluster, const std::vector<std::
   return others;
 }
 
-// Adds `link` to `request` for each running node of `group`. Returns why one of the nodes was left
+// Adds `rules` to `request` for each running node of `group`. Returns why one of the nodes was left
 // out, or an empty string if none was.
 std::string add_group(NodeFaultRequest& request,
                       Cluster& cluster,
                       const std::vector<std::string>& group,
-                      const LinkFault& link) {
+                      const std::vector<Rule>& rules) {
   std::string obstacle;
   for (const std::string& name : group) {
     try {
@@ -318,7 +321,7 @@ std::string add_group(NodeFaultRequest& request,
       if (node.is_paused()) {
         obstacle = name + " is paused";
       } else {
-        request.parts.push_back({.node = std::move(node), .link = link});
+        request.parts.push_back({.node = std::move(node), .rules = rules});
       }
     } catch (const Error& error) {
       obstacle = error.what();
@@ -390,9 +393,11 @@ NodeFaultRequest make_node_request(const Options& options, Cluster& cluster, Hos
     throw cli::UsageError(node.name +
                           " sends no messages to itself; name another node as its peer");
   }
-  return {.kind = options.subcommand,
+  return {.id = link.id,
+          .kind = options.subcommand,
           .description = describe(link, node.name),
-          .parts = {{.node = node, .link = link}},
+          .duration = link.duration,
+          .parts = {{.node = node, .rules = rules_of(link)}},
           .detach = options.detach,
           .dry_run = options.dry_run};
 }
@@ -419,15 +424,17 @@ NodeFaultRequest make_split_request(const Options& options, Cluster& cluster, Ho
         fmt::join(second, ",")));
   }
   NodeFaultRequest request{
+      .id = link.id,
       .kind = options.subcommand,
       .description =
           fmt::format("partition between {} and {}", fmt::join(first, ","), fmt::join(second, ",")),
+      .duration = link.duration,
       .detach = options.detach,
       .dry_run = options.dry_run};
   link.peers = second;
-  const std::string first_obstacle = add_group(request, cluster, first, link);
+  const std::string first_obstacle = add_group(request, cluster, first, rules_of(link));
   link.peers = first;
-  const std::string second_obstacle = add_group(request, cluster, second, link);
+  const std::string second_obstacle = add_group(request, cluster, second, rules_of(link));
   if (!first_obstacle.empty() && !second_obstacle.empty()) {
     throw Error(
         ExitCode::not_found,
@@ -436,6 +443,40 @@ NodeFaultRequest make_split_request(const Options& options, Cluster& cluster, Ho
             first_obstacle,
             second_obstacle));
   }
+  return request;
+}
+
+NodeFaultRequest make_clients_request(const Options& options, Cluster& cluster, Host& host) {
+  const auto kind =
+      options.operands.size() == 1 ? faults::find_client_fault(options.operands[0]) : std::nullopt;
+  if (!kind) {
+    throw cli::UsageError(fmt::format(
+        "clients takes one of {}{}",
+        faults::client_fault_names(),
+        std::ranges::contains(options.operands, "stale")
+            ? "; for stale reads, let a follower lag: graftd chaos delay 300ms -on node1 -from any"
+            : ""));
+  }
+  if (options.target == target_local) {
+    throw cli::UsageError("clients is an in-process fault; name a node with -on, or omit -on");
+  }
+  NodeFaultRequest request{.id = fault_id_from_flags(options, host),
+                           .kind = options.subcommand,
+                           .description = {},
+                           .duration = duration_from_flags(options),
+                           .detach = options.detach,
+                           .dry_run = options.dry_run};
+  const std::uint64_t seed = options.seed.value_or(random_seed());
+  const std::vector<Rule> rules = {client_rule(request.id, *kind, seed, request.duration)};
+  if (!options.target.empty() && options.target != target_cluster) {
+    request.parts.push_back({cluster.find(options.target), rules});
+  } else if (const std::string obstacle = add_group(request, cluster, cluster.names(), rules);
+             request.parts.empty()) {
+    throw Error(ExitCode::not_found, "no node can take the fault: " + obstacle);
+  }
+  const auto names =
+      request.parts | std::views::transform([](const auto& part) { return part.node.name; });
+  request.description = describe(*kind, seed, fmt::to_string(fmt::join(names, ",")));
   return request;
 }
 

@@ -3,7 +3,7 @@
 #include "cmd/chaos/fault.hpp"
 #include "cmd/chaos/host.hpp"
 #include "cmd/chaos/injector.hpp"
-#include "cmd/chaos/node_links.hpp"
+#include "cmd/chaos/node_faults.hpp"
 #include "cmd/chaos/options.hpp"
 
 #include <optional>
@@ -32,5 +32,9 @@ NodeFaultRequest make_node_request(const Options& options, Cluster& cluster, Hos
 // split survives the restart of a node. One of the groups may have nodes that are down or paused.
 // Throws like make_node_request().
 NodeFaultRequest make_split_request(const Options& options, Cluster& cluster, Host& host);
+
+// Builds the request for `chaos clients`, for the node `options.target` or else for all nodes that
+// are running. Throws like make_node_request().
+NodeFaultRequest make_clients_request(const Options& options, Cluster& cluster, Host& host);
 
 }  // namespace graftd::chaos

@@ -1,103 +1,25 @@
 #include "cmd/cli/parsing/command.hpp"
 
+#include "cmd/chaos/node_clients.hpp"
 #include "cmd/cli/logging/log.hpp"
 #include "cmd/cli/parsing/flag_values.hpp"
-#include "cmd/cli/system/subprocess.hpp"
 #include "cmd/cli/system/system_info.hpp"
 #include "cmd/cli/terminal/quoting.hpp"
-#include "cmd/demo/demo.hpp"
+#include "cmd/demo/program.hpp"
+#include "cmd/demo/rounds/runner.hpp"
 #include "cmd/subcommands.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
-#include <algorithm>
-#include <array>
-#include <csignal>
-#include <memory>
 #include <ostream>
-#include <sstream>
-#include <sys/wait.h>
+#include <ranges>
 
 namespace graftd::demo {
 namespace {
 
 constexpr int nodes_max = 9;
 constexpr std::uint16_t port_default = 8090;
-constexpr auto start_timeout = std::chrono::seconds(120);
-
-// Receives SIGCHLD and the signals that ask the demo to stop. Create it before any thread.
-class Signals {
- public:
-  Signals() {
-    std::signal(SIGCHLD, SIG_DFL);  // If it were ignored, the children's exit codes would be lost.
-    sigemptyset(&set_);
-    for (const int number : {SIGCHLD, SIGINT, SIGTERM, SIGPIPE}) {
-      sigaddset(&set_, number);
-    }
-    struct sigaction hangup{};
-    ::sigaction(SIGHUP, nullptr, &hangup);
-    if (hangup.sa_handler != SIG_IGN) {  // nohup ignores it.
-      sigaddset(&set_, SIGHUP);
-    }
-    ::pthread_sigmask(SIG_BLOCK, &set_, nullptr);
-  }
-
-  // Waits for a signal or the timeout, and returns the signal if it is a request to stop.
-  std::optional<siginfo_t> wait(std::chrono::milliseconds timeout = std::chrono::hours(1)) const {
-    const timespec limit{.tv_sec = timeout.count() / 1000,
-                         .tv_nsec = timeout.count() % 1000 * 1'000'000};
-    siginfo_t info{};
-    const int number = ::sigtimedwait(&set_, &info, &limit);
-    if (number < 0 || number == SIGCHLD || number == SIGPIPE) {
-      return std::nullopt;
-    }
-    return info;
-  }
-
- private:
-  sigset_t set_{};
-};
-
-// ---- The environment of the user's commands ----
-
-// Returns true for a variable that was meant for another cluster, and would keep a client from this
-// one.
-bool is_for_another_cluster(std::string_view variable) {
-  constexpr std::array<std::string_view, 3> prefixes = {"GRAFTD_CHAOS_", "GRAFTD_", "ETCDCTL_"};
-  constexpr std::array<std::string_view, 8> credentials = {
-      "CERTS", "CACERT", "CERT", "KEY", "TOKEN", "TOKEN_FILE", "USER", "PASSWORD"};
-  if (variable == "GRAFTD_CHAOS_ENDPOINTS" || variable == "GRAFTD_CHAOS_ON") {
-    return true;
-  }
-  return std::ranges::any_of(prefixes, [&](std::string_view prefix) {
-    return variable.starts_with(prefix) &&
-           std::ranges::contains(credentials, variable.substr(prefix.size()));
-  });
-}
-
-cli::EnvVars cluster_variables(Demo& demo) {
-  const std::string endpoints = cli::format_endpoints(demo.nodes().endpoints());
-  return {{"GRAFTD_ENDPOINTS", endpoints},
-          {"ETCDCTL_ENDPOINTS", endpoints},
-          {"GRAFTD_CHAOS_VIZOR", demo.needs_token() ? demo.link() : demo.url()}};
-}
-
-std::string search_path() { return cli::process_environment("PATH").value_or("/usr/bin:/bin"); }
-
-// Returns true if a shell finds this executable by its name.
-bool is_on_path() {
-  std::istringstream directories(search_path());
-  std::error_code ignored;
-  for (std::string directory; std::getline(directories, directory, ':');) {
-    const std::filesystem::path candidate = directory / own_executable().filename();
-    if (std::filesystem::exists(candidate, ignored)) {
-      return std::filesystem::equivalent(candidate, own_executable(), ignored);
-    }
-  }
-  return false;
-}
-
-// ---- The two ways to use a demo ----
 
 void print_instructions(Demo& demo, const std::string& leader, std::ostream& out) {
   const std::size_t count = demo.nodes().endpoints().size();
@@ -146,103 +68,70 @@ int run_until_stopped(Demo& demo, const Signals& signals, std::ostream& err) {
   return 0;
 }
 
-void keep_evidence(Demo& demo, int exit_code, std::ostream& err) {
-  const std::optional<std::filesystem::path> recording = demo.stop_and_keep_evidence();
-  err << fmt::format("The program exited with code {}. The logs of the nodes are kept in {}.\n",
-                     exit_code,
-                     demo.nodes().directory().string());
-  if (!recording) {
-    err << "The recording could not be written there; free some space, or set TMPDIR.\n";
-    return;
-  }
-  const std::filesystem::path program =
-      is_on_path() ? own_executable().filename() : own_executable();
-  err << fmt::format("To see what happened in the cluster, run:\n\n  {} vizor replay {}\n",
-                     cli::shell_quote(program),
-                     cli::shell_quote(*recording));
-}
+// The flags of the rounds, as typed.
+struct RoundFlags {
+  std::optional<std::string> faults;
+  std::optional<std::uint64_t> seed;
+};
 
-int run_user_program(Demo& demo,
-                     const Signals& signals,
-                     const std::vector<int>& passed_fds,
-                     const cli::Invocation& invocation) {
-  cli::EnvVars variables = cluster_variables(demo);
-  if (!is_on_path()) {
-    variables.emplace_back("PATH", own_executable().parent_path().string() + ":" + search_path());
-  }
-  const pid_t child = cli::spawn_program(
-      {.argv = invocation.operands,
-       .env_vars = variables,
-       .inherits = [](std::string_view variable) { return !is_for_another_cluster(variable); },
-       .passed_fds = passed_fds,
-       .parent_death_signal = SIGTERM});
-  if (child < 0) {
-    return cli::exit_not_found;
-  }
-  int status = 0;
-  bool was_interrupted = false;
-  while (::waitpid(child, &status, WNOHANG) == 0) {
-    const std::optional<siginfo_t> stop = signals.wait();
-    was_interrupted = was_interrupted || stop.has_value();
-    // The terminal has already sent Ctrl-C to the program.
-    if (stop && !(stop->si_signo == SIGINT && stop->si_code == SI_KERNEL)) {
-      ::kill(child, stop->si_signo);
-    }
-    invocation.streams.err << demo.nodes().reap() << std::flush;
-  }
-  const int exit_code = cli::to_exit_code(status);
-  if (exit_code != 0 && !was_interrupted) {
-    keep_evidence(demo, exit_code, invocation.streams.err);
-  }
-  return exit_code;
-}
-
-// A program learns the ports from its environment, so it leaves the usual ones to people.
-std::unique_ptr<Demo> open_demo(const Options& options) {
-  try {
-    return std::make_unique<Demo>(options, options.has_program ? Ports::any : Ports::usual);
-  } catch (const std::runtime_error&) {
-    return std::make_unique<Demo>(options, Ports::any);  // Any other problem recurs here.
-  }
-}
-
-int run_demo(Options options, const cli::Invocation& invocation) {
+void check_operands(const RoundFlags& flags, const cli::Invocation& invocation) {
   const std::vector<std::string>& program = invocation.operands;
   if (!program.empty() && program[0].find_first_not_of("0123456789") == std::string::npos) {
     throw cli::UsageError(
         fmt::format("\"{}\" is not a program; set the number of nodes with -nodes", program[0]));
   }
-  options.has_program = !program.empty();
-  const std::vector<int> passed_fds = cli::inheritable_fds();
+  if (flags.seed && !flags.faults) {
+    throw cli::UsageError("-seed repeats the choices of -faults; add -faults, or omit -seed");
+  }
+  if (flags.faults && program.empty()) {
+    throw cli::UsageError(
+        "-faults needs a program to test, as in `graftd demo -faults -- pytest`; in a running "
+        "demo, use `graftd chaos clients`");
+  }
+  if (flags.faults && invocation.operands_before_separator > 0 &&
+      find_round(program[0]) != nullptr) {
+    throw cli::UsageError(fmt::format(
+        "-faults {0} is ambiguous; write -faults={0}, or put -- before {0} if it is the program",
+        program[0]));
+  }
+}
+
+std::vector<const Round*> select_rounds(const std::string& name) {
+  if (const Round* round = find_round(name)) {
+    return {round};
+  }
+  if (name != cli::Flag::implied_value) {
+    const auto names = all_rounds | std::views::transform(&Round::name);
+    throw cli::UsageError(
+        fmt::format("-faults: \"{}\" is not one of {}", name, fmt::join(names, ", ")));
+  }
+  return all_rounds | std::views::transform([](const Round& round) { return &round; }) |
+         std::ranges::to<std::vector>();
+}
+
+int run_demo(Options options, const RoundFlags& flags, const cli::Invocation& invocation) {
+  check_operands(flags, invocation);
+  const std::vector<const Round*> rounds =
+      flags.faults ? select_rounds(*flags.faults) : std::vector<const Round*>();
+  options.has_program = !invocation.operands.empty();
   const Signals signals;
+  const Program program{invocation, signals, cli::inheritable_fds()};
   logging::initialize("demo", logging::Level::warn);
-  const std::unique_ptr<Demo> demo = open_demo(options);
-  demo->start();
-  const auto deadline = std::chrono::steady_clock::now() + start_timeout;
-  std::optional<std::string> leader;
-  while (!leader) {
-    if (const std::optional<siginfo_t> stop = signals.wait(std::chrono::milliseconds(20))) {
-      return cli::signal_exit_base + stop->si_signo;
-    }
-    if (const std::string failures = demo->nodes().reap(); !failures.empty()) {
-      throw std::runtime_error("the cluster did not start: " + failures);
-    }
-    if (std::chrono::steady_clock::now() >= deadline) {
-      throw std::runtime_error(
-          fmt::format("the nodes did not form a cluster within two minutes; check that {} has 100 "
-                      "MiB free (TMPDIR selects another directory), and that no firewall blocks "
-                      "127.0.0.1",
-                      demo->nodes().directory().parent_path().string()));
-    }
-    leader = demo->nodes().settled_leader();
+  if (!rounds.empty()) {
+    return run_rounds(options, program, rounds, flags.seed.value_or(chaos::random_seed()));
   }
-  std::ostream& out = program.empty() ? invocation.streams.out : invocation.streams.err;
-  out << "Web UI: " << demo->link() << std::endl;
-  if (!program.empty()) {
-    return run_user_program(*demo, signals, passed_fds, invocation);
+  const std::expected<ReadyDemo, int> ready = start_demo(options, signals);
+  if (!ready) {
+    return cli::signal_exit_base + ready.error();
   }
-  print_instructions(*demo, *leader, out);
-  return run_until_stopped(*demo, signals, invocation.streams.err);
+  Demo& demo = *ready->demo;
+  std::ostream& out = options.has_program ? invocation.streams.err : invocation.streams.out;
+  out << "Web UI: " << demo.link() << std::endl;
+  if (options.has_program) {
+    return run_and_keep_evidence(demo, program).code;
+  }
+  print_instructions(demo, ready->leader, out);
+  return run_until_stopped(demo, signals, invocation.streams.err);
 }
 
 }  // namespace
@@ -252,14 +141,19 @@ void add_demo_command(cli::Command& graftd) {
       {.name = "demo",
        .operands = "[flags] [-- PROGRAM [ARGUMENT...]]",
        .summary = "run a disposable cluster, and watch and break it in the web UI",
-       .description = "Starts real nodes and the web UI on 127.0.0.1, and deletes their data at "
-                      "the end. If one of the usual ports is taken, the demo uses free ones.\n"
-                      "With PROGRAM, the demo runs it once the cluster is ready, and exits with "
-                      "its code. PROGRAM finds the nodes in GRAFTD_ENDPOINTS and "
-                      "ETCDCTL_ENDPOINTS, and can run `graftd chaos`. If it fails, the demo keeps "
-                      "the logs and a recording.",
+       .description =
+           "Starts real nodes and the web UI on 127.0.0.1, and deletes their data at "
+           "the end. If one of the usual ports is taken, the demo uses free ones.\n"
+           "With PROGRAM, the demo runs it once the cluster is ready, and exits with "
+           "its code. PROGRAM finds the nodes in GRAFTD_ENDPOINTS and "
+           "ETCDCTL_ENDPOINTS, and can run `graftd chaos`. If it fails, the demo keeps "
+           "the logs and a recording.\n"
+           "With -faults, the demo looks for bugs in how PROGRAM uses etcd's API. It runs PROGRAM "
+           "once without faults, and then once in each round, on a new cluster that misbehaves "
+           "in one way that etcd can. It exits with 1 if a round fails, or if none is exercised.",
        .examples = "graftd demo -nodes 5\n"
-                   "graftd demo -- pytest",
+                   "graftd demo -- pytest\n"
+                   "graftd demo -faults -- go test -count=1 ./...",
        .env_prefix = ""});
   Options& options = command.make_state<Options>();
   command.option("nodes", options.nodes, "number of nodes, from 1 to 9 (default 3)", 1, nodes_max)
@@ -267,6 +161,16 @@ void add_demo_command(cli::Command& graftd) {
   command.flag("slow-motion",
                options.slow_motion,
                "delay elections by up to 10 s, which is slow enough to watch");
+  RoundFlags& flags = command.make_state<RoundFlags>();
+  command
+      .option("faults",
+              flags.faults,
+              "test PROGRAM under every fault toward clients, or under the named one",
+              [](std::string_view /*flag*/, const std::string& name) { return name; })
+      .placeholder("lose|late|watch|lease|stale")
+      .make_value_optional();
+  command.option("seed", flags.seed, "repeat the choices of an earlier run with -faults")
+      .placeholder("N");
   std::string& address = command.make_state<std::string>();
   command
       .option(
@@ -278,7 +182,7 @@ void add_demo_command(cli::Command& graftd) {
   command.option("assets", options.assets_directory, "serve the web UI from this directory")
       .placeholder("DIR")
       .hide();
-  command.set_action([&options, &address](const cli::Invocation& invocation) {
+  command.set_action([&options, &flags, &address](const cli::Invocation& invocation) {
     if (!address.empty()) {
       options.address = cli::parse_address_flag("-addr", address, port_default);
       // The web UI recognizes the events of the nodes by their source address.
@@ -287,7 +191,7 @@ void add_demo_command(cli::Command& graftd) {
             "-addr: \"{}\" is a name; use an IP address, such as 0.0.0.0", options.address->host));
       }
     }
-    return run_demo(options, invocation);
+    return run_demo(options, flags, invocation);
   });
 }
 

@@ -51,6 +51,15 @@ std::string choose_token(const Options& options) {
   return is_exposed ? net::random_secret() : "";
 }
 
+// A program learns the ports from its environment, so it leaves the usual ones to people.
+std::unique_ptr<Demo> open_demo(const Options& options) {
+  try {
+    return std::make_unique<Demo>(options, options.has_program ? Ports::any : Ports::usual);
+  } catch (const std::runtime_error&) {
+    return std::make_unique<Demo>(options, Ports::any);  // Any other problem recurs here.
+  }
+}
+
 }  // namespace
 
 Demo::Demo(const Options& options, Ports ports)
@@ -113,6 +122,7 @@ viz::server::Options Demo::server_options(Ports ports) {
   server.cluster.find_local_nodes = [this] { return nodes_.endpoints(); };
   server.allows_writes = true;
   server.is_demo = true;
+  server.on_event = options_.on_event;
   server.replay_scenario = vizor::replay_in_child;
   server.run_command = [this](const viz::server::CommandLine& line,
                               const std::vector<HostPort>& endpoints) {
@@ -139,6 +149,31 @@ viz::server::CommandResult Demo::restart(const std::string& name) {
     result.output = error.what();
   }
   return result;
+}
+
+std::expected<ReadyDemo, int> start_demo(const Options& options, const Signals& signals) {
+  constexpr auto start_timeout = std::chrono::seconds(120);
+  std::unique_ptr<Demo> demo = open_demo(options);
+  demo->start();
+  const auto deadline = std::chrono::steady_clock::now() + start_timeout;
+  std::optional<std::string> leader;
+  while (!leader) {
+    if (const std::optional<siginfo_t> stop = signals.wait(std::chrono::milliseconds(20))) {
+      return std::unexpected(stop->si_signo);
+    }
+    if (const std::string failures = demo->nodes().reap(); !failures.empty()) {
+      throw std::runtime_error("the cluster did not start: " + failures);
+    }
+    if (std::chrono::steady_clock::now() >= deadline) {
+      throw std::runtime_error(
+          fmt::format("the nodes did not form a cluster within two minutes; check that {} has 100 "
+                      "MiB free (TMPDIR selects another directory), and that no firewall blocks "
+                      "127.0.0.1",
+                      demo->nodes().directory().parent_path().string()));
+    }
+    leader = demo->nodes().settled_leader();
+  }
+  return ReadyDemo{std::move(demo), *leader};
 }
 
 }  // namespace graftd::demo

@@ -1,12 +1,16 @@
 #pragma once
 
 #include "cmd/demo/nodes.hpp"
+#include "cmd/demo/signals.hpp"
 #include "viz/server/server.hpp"
 
 #include <boost/asio/io_context.hpp>
 
 #include <cstddef>
+#include <expected>
 #include <filesystem>
+#include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <thread>
@@ -14,10 +18,13 @@
 // `graftd demo` runs a disposable cluster on loopback: one child process for each node, and the web
 // UI in the demo's own process.
 //
-//   command.cpp  the flags, the instructions for the user, the user's program, and signals
+//   command.cpp  the flags, and the instructions for the user
+//   program.hpp  the user's program and its environment
+//   rounds/      -faults, which runs that program once under each fault toward clients
 //   demo.hpp     the nodes together with the web UI
 //   nodes.hpp    the child processes and their directory
 //   ports.hpp    the reservation that keeps a killed node's ports for its restart
+//   signals.hpp  the signals that the demo waits for
 //
 // The web UI runs `graftd chaos` commands, as any vizor with -allow-chaos does, but their signals
 // go only to the process IDs that Nodes holds. In a shell, only `chaos restart` needs the demo, and
@@ -38,6 +45,8 @@ struct Options {
   // The cluster stands in for etcd in a program's tests, so it follows etcd's access rules.
   bool has_program = false;
   std::string assets_directory;  // See viz::server::Options.
+  // Likewise. It is called on the thread of the web UI.
+  std::function<void(const viz::ingest::StoredEvent&)> on_event;
 };
 
 // A running demo. Create and destroy it on the main thread.
@@ -81,5 +90,15 @@ class Demo {
   viz::server::Server server_;
   std::thread server_thread_;
 };
+
+// A demo whose nodes have formed a cluster.
+struct ReadyDemo {
+  std::unique_ptr<Demo> demo;
+  std::string leader;
+};
+
+// Starts a demo, and waits until it is ready. Returns the signal if one asks to stop before that.
+// Throws std::runtime_error if the cluster does not form.
+std::expected<ReadyDemo, int> start_demo(const Options& options, const Signals& signals);
 
 }  // namespace graftd::demo

@@ -232,6 +232,16 @@ bool Nodes::has_exited(const HostPort& address) {
       nodes_, [&](Node& node) { return node.client.address() == address && !is_running(node); });
 }
 
+std::vector<std::string> Nodes::running() {
+  std::vector<std::string> names;
+  for (Node& node : nodes_) {
+    if (is_running(node)) {
+      names.push_back(node.name);
+    }
+  }
+  return names;
+}
+
 // The data is about to be deleted, so a graceful shutdown would only take longer.
 void Nodes::stop() {
   const std::scoped_lock lock(mutex_);

@@ -44,6 +44,9 @@ class Nodes {
   // Returns true if `address` is the client address of a node that has no process.
   bool has_exited(const HostPort& address);
 
+  // Returns the names of the nodes that have a process.
+  std::vector<std::string> running();
+
   // Kills the nodes and waits for them. None can be started afterward.
   void stop();
 

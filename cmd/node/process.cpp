@@ -129,7 +129,7 @@ class Process::Run {
   void feed_watchdog_while_opening();
   HttpCallbacks http_callbacks();
   http::Response metrics() const;
-  void audit(const auth::AuditRecord& record);
+  void emit(event::Body body);
 
   Lasting& lasting_;
   const Options& options_ = lasting_.options;
@@ -234,7 +234,7 @@ HttpCallbacks Process::Run::http_callbacks() {
           },
       .chaos = {},
       .metrics = [this](const http::Responder& respond) { respond(metrics()); },
-      .audit = [this](const auth::AuditRecord& record) { audit(record); }};
+      .audit = [this](const auth::AuditRecord& record) { emit(log_audit_record(record)); }};
   callbacks.estimate_response_bytes = [this](const kv::Request& request) {
     return node_ ? node_->estimate_response_bytes(request) : 0;
   };
@@ -246,6 +246,16 @@ HttpCallbacks Process::Run::http_callbacks() {
     callbacks.chaos = [this](const http::Request& request, const http::Responder& respond) {
       respond(node_ ? node_->chaos(request) : starting_response(initial_service_));
     };
+    // Only a RunningNode makes the handlers ask.
+    liveness_.fault_gate.ask = [this](etcd::StreamStep step, etcd::VerdictCallback done) {
+      asio::post(loop_, [this, step = std::move(step), done = std::move(done)]() mutable {
+        node_->on_stream_step(step, std::move(done));
+      });
+    };
+    callbacks.fault_gate = &liveness_.fault_gate;
+  }
+  if (options_.replica.trace == event::TraceLevel::full) {
+    callbacks.trace = [this](event::Body body) { emit(std::move(body)); };
   }
   return callbacks;
 }
@@ -260,10 +270,10 @@ http::Response Process::Run::metrics() const {
 }
 
 // Called on any thread.
-void Process::Run::audit(const auth::AuditRecord& record) {
-  asio::post(loop_, [this, line = log_audit_record(record)] {
+void Process::Run::emit(event::Body body) {
+  asio::post(loop_, [this, body = std::move(body)]() mutable {
     if (node_) {
-      node_->emit(line);
+      node_->emit(std::move(body));
     }
   });
 }

@@ -202,6 +202,9 @@ RunningNode::RunningNode(const Options& options,
 }
 
 void RunningNode::start(OpenedStore& opened) {
+  if (options_.chaos) {
+    client_faults_.emplace(loop_, identity_.node, liveness_.fault_gate, client_fault_callbacks());
+  }
   peers_.call([this](peers::Network& network) { network.listen(options_.raft_listen); });
   std::optional<kv::AuthRecord> known_auth;
   if (opened.stores.knows_users) {
@@ -233,19 +236,35 @@ void RunningNode::start_request(kv::Request&& request,
                                 Instant deadline,
                                 auth::RequestOrigin&& origin,
                                 service::ResponseSink&& done) {
+  if (client_faults_ && origin.uses_etcd_api) {
+    client_faults_->start_request(std::move(request), deadline, std::move(origin), std::move(done));
+  } else {
+    pass_to_replica(std::move(request), deadline, std::move(origin), std::move(done));
+  }
+}
+
+void RunningNode::pass_to_replica(kv::Request&& request,
+                                  Instant deadline,
+                                  auth::RequestOrigin&& origin,
+                                  service::ResponseSink&& done) {
   if (std::holds_alternative<kv::StatusRequest>(request)) {
     health_.flush();
   }
   service::assign_random_lease_id(request);
   const RequestKind kind = classify_request(request);
   std::function<bool(Instant)> is_awaited = service::make_is_awaited(origin);
+  event::Client client;
+  if (options_.replica.trace == event::TraceLevel::full && origin.client && origin.account) {
+    client = {origin.client->describe_at(origin.account->remote()), origin.uses_etcd_api};
+  }
   replica_loop_.step(replica::ClientRequest{requests_.next_id(),
                                             std::move(request),
                                             deadline,
                                             std::move(origin.op_id),
                                             std::move(origin.guard),
                                             std::move(origin.author),
-                                            std::move(is_awaited)});
+                                            std::move(is_awaited),
+                                            std::move(client)});
   // The response is not sent before the next flush. The replica has just read the clock, so
   // last_activity() is the current time.
   const Instant received_at =
@@ -257,9 +276,37 @@ http::Response RunningNode::chaos(const http::Request& request) {
   if (request.method == "POST" && request.path == "/chaos/damage") {
     return inject_damage(request.body);
   }
-  return peers_.call([&](peers::Network& network) {
-    return rest::handle_chaos(request, network.faults(), net::instant_now());
+  // This thread waits for the call, so the network's thread may change the faults toward clients.
+  http::Response response = peers_.call([&](peers::Network& network) {
+    return rest::handle_chaos(
+        request, network.faults(), client_faults_->faults(), net::instant_now());
   });
+  client_faults_->advance();
+  return response;
+}
+
+ClientFaultInjector::Callbacks RunningNode::client_fault_callbacks() {
+  return {.start_request = std::bind_front(&RunningNode::pass_to_replica, this),
+          .store = [this]() -> const kv::StateMachine& { return replica_.store(); },
+          // The injector also reports while the replica delivers its responses.
+          .emit =
+              [this](event::Body body) {
+                asio::post(loop_, [this, body = std::move(body)] { on_fault_event(body); });
+              }};
+}
+
+void RunningNode::on_fault_event(event::Body body) {
+  if (const auto* begin = std::get_if<event::FaultBegin>(&body)) {
+    logging::log_at(
+        logging::Level::warn,
+        logging::explained("fault injected", {{"kind", begin->kind}, {"id", begin->id}}));
+    health_.report_change_soon();
+  } else if (const auto* end = std::get_if<event::FaultEnd>(&body)) {
+    logging::log_at(logging::Level::warn,
+                    logging::explained("fault ended", {{"kind", end->kind}, {"id", end->id}}));
+    health_.report_change_soon();
+  }
+  emit(std::move(body));
 }
 
 LogDisk::Callbacks RunningNode::log_disk_callbacks() {
@@ -310,6 +357,9 @@ replica::Callbacks RunningNode::replica_callbacks() {
             peers_.flush();
             auth_.refresh();
             publish_service();
+            if (client_faults_) {
+              client_faults_->on_applied();
+            }
           },
       .load_values = [this](const kv::SharedValueLoad& load) { value_readers_.submit(load); },
       .write_backup =
@@ -343,20 +393,7 @@ peers::Callbacks RunningNode::peer_callbacks() {
                       .from = message.from, .id = message.id, .to = message.to, .reason = reason});
                 }
               },
-          .on_fault =
-              [this](event::Body body) {
-                if (const auto* begin = std::get_if<event::FaultBegin>(&body)) {
-                  logging::log_at(logging::Level::warn,
-                                  logging::explained("fault injected",
-                                                     {{"kind", begin->kind}, {"id", begin->id}}));
-                } else if (const auto* end = std::get_if<event::FaultEnd>(&body)) {
-                  logging::log_at(
-                      logging::Level::warn,
-                      logging::explained("fault ended", {{"kind", end->kind}, {"id", end->id}}));
-                }
-                emit(std::move(body));
-                health_.report_change_soon();
-              },
+          .on_fault = [this](event::Body body) { on_fault_event(std::move(body)); },
           .on_handshake = [this](raft::PeerHandshake peer) { replica_loop_.step(std::move(peer)); },
           .on_unknown_dialer = [this](const auto& address,
                                       const auto& cluster) { member_.on_dialed(address, cluster); },

@@ -18,6 +18,7 @@
 //   Shutdown               the order in which the node stops
 
 #include "cmd/node/cluster/local_member.hpp"
+#include "cmd/node/faults/client_fault_injector.hpp"
 #include "cmd/node/health_publisher.hpp"
 #include "cmd/node/log/operator_log.hpp"
 #include "cmd/node/log/sd_notify.hpp"
@@ -55,6 +56,7 @@ struct Liveness {
   PublishedReport report;
   sinks::RecentEvents recent_events;
   std::shared_ptr<etcd::LocalMemberState> member = std::make_shared<etcd::LocalMemberState>();
+  etcd::FaultGate fault_gate;
 };
 
 // A node whose store is open: owns the replica, the disk threads and the peer connections, and
@@ -101,6 +103,11 @@ class RunningNode {
   // Executes a fault injection request to /chaos, and returns the response.
   http::Response chaos(const http::Request& request);
 
+  // Answers etcd::FaultGate::ask. Requires: the node runs with -chaos.
+  void on_stream_step(const etcd::StreamStep& step, etcd::VerdictCallback done) {
+    client_faults_->on_step(step, std::move(done));
+  }
+
   // Returns nullopt if the node has stopped in order to run again. Call it after the loop has
   // returned.
   std::optional<int> exit_code() const { return shutdown_.exit_code(); }
@@ -115,7 +122,13 @@ class RunningNode {
   replica::Callbacks replica_callbacks();
   peers::Callbacks peer_callbacks();
   SubmitFunction internal_submit();
+  ClientFaultInjector::Callbacks client_fault_callbacks();
 
+  void pass_to_replica(kv::Request&& request,
+                       Instant deadline,
+                       auth::RequestOrigin&& origin,
+                       service::ResponseSink&& done);
+  void on_fault_event(event::Body body);
   void write_log(raft::LogWrite&& write);
   void on_link(const NodeId& peer,
                peers::LinkState link,
@@ -169,6 +182,7 @@ class RunningNode {
   LogDisk log_disk_;
   LocalMember member_;
   HealthPublisher health_;
+  std::optional<ClientFaultInjector> client_faults_;  // Only with -chaos.
   Scrubber scrubber_{loop_, options_.scrub_interval, scrub_steps(), [this](WallInstant since) {
                        replica_loop_.step(replica::ScrubFinished{since});
                      }};

@@ -358,7 +358,7 @@ void write_fields(FieldWriter& out, const TxnApply& event) {
     });
   }
   if (!event.revoked_leases.empty()) {
-    out.numbers("revoked_leases", event.revoked_leases);
+    out.numbers("revoked_leases", event.revoked_leases).flag("expired", event.is_expiry);
   }
 }
 
@@ -377,7 +377,14 @@ Descriptor describe(const ClientRequest&) {
 }
 
 void write_fields(FieldWriter& out, const ClientRequest& event) {
-  out.text("op", event.op).text("kind", event.kind).text("key", event.key);
+  out.text("op", event.op).text("kind", event.kind).text("client", event.client.name);
+  if (!event.client.name.empty()) {
+    out.text("api", event.client.uses_etcd_api ? "etcd" : "http");
+  }
+  out.text("key", event.key).text("range_end", event.range_end);
+  if (event.revision != Revision{}) {
+    out.number("rev", event.revision.value);
+  }
   out.value(event.value, event.value_bytes).text("consistency", event.consistency);
   if (event.lease != LeaseId{}) {
     out.number("lease", event.lease.value);
@@ -399,6 +406,10 @@ Descriptor describe(const ClientResponse&) {
 
 void write_fields(FieldWriter& out, const ClientResponse& event) {
   out.text("op", event.op).text("status", event.status).index("index", event.index);
+  if (event.revision != Revision{}) {
+    out.number("rev", event.revision.value);
+  }
+  out.text("error", event.error);
   out.value(event.value, event.value.size()).signed_number("us", event.us);
   if (!event.watch_events.empty()) {
     out.list("watch_events", event.watch_events, [&](const auto& change) {
@@ -413,6 +424,15 @@ Descriptor describe(const FaultBegin&) { return {"fault.begin", "chaos", "warn"}
 
 void write_fields(FieldWriter& out, const FaultBegin& event) {
   out.text("id", event.id).text("kind", event.kind).pairs("params", event.params);
+}
+
+Descriptor describe(const FaultHit&) { return {"fault.hit", "chaos", "info", TraceLevel::full}; }
+
+void write_fields(FieldWriter& out, const FaultHit& event) {
+  out.text("id", event.id).text("effect", event.effect).text("text", event.text);
+  if (event.lease != LeaseId{}) {
+    out.number("lease", event.lease.value).signed_number("ttl_us", event.ttl.count());
+  }
 }
 
 Descriptor describe(const FaultEnd&) { return {"fault.end", "chaos", "warn"}; }

@@ -273,6 +273,7 @@ struct TxnApply {
   std::uint64_t keys_changed = 0;  // The total number of changed keys.
   std::vector<std::pair<LeaseId, Duration>> granted_leases;  // Each with its TTL.
   std::vector<LeaseId> revoked_leases;
+  bool is_expiry = false;  // The leader revoked the lease, because its TTL had passed.
 };
 
 // Event `config.change`: a membership change was appended to the log, committed or rolled back.
@@ -286,15 +287,25 @@ struct ConfigurationChange {
 
 // ---- Client requests ----
 
+// The sender of a request. It is empty for a request that the node makes itself.
+struct Client {
+  std::string name{};  // For example "alice at 10.0.0.7:51234 (grpc-go/1.60.1)".
+  bool uses_etcd_api = false;
+};
+
 // Event `client.req`: the node received a request from a client.
 struct ClientRequest {
-  std::string op;                 // The request ID, which links the events of one request.
-  std::string_view kind;          // For example "get", "put", "del", "txn", "watch" or "join".
-  std::string key;                // The key of a get or delete, or the first key of a put or watch.
-  LeaseId lease{};                // The lease that a keep-alive renews.
+  std::string op;         // The request ID, which links the events of one request.
+  std::string_view kind;  // For example "get", "put", "del", "txn", "watch" or "join".
+  Client client{};
+  std::string key;  // The first key that the request writes or, if it writes none, reads.
+  // If `key` begins a range, the first key after that range, or "\0" if it has no end.
+  std::string range_end{};
+  Revision revision{};            // Where a read or a watch starts, or what a compaction keeps.
+  LeaseId lease{};                // The lease that the request renews or revokes.
   std::string value;              // Up to 128 bytes of the first value of a put.
   std::uint64_t value_bytes = 0;  // The full length of that value.
-  std::string_view consistency;   // For a get, "linearizable" or "local".
+  std::string_view consistency;   // For a read, "linearizable" or "local".
 };
 
 // Event `read.index`: the leader began a linearizable read (ReadIndex, thesis §6.4).
@@ -311,7 +322,9 @@ struct ClientResponse {
   // or "unknown" (the write may or may not take effect).
   std::string_view status;
   Index index;  // The log index of a write, or the mod revision that a get returned; otherwise 0.
-  std::string value;  // Up to 128 bytes of the value that a get returned.
+  Revision revision{};  // The store's revision after a write, or the one that a range was read at.
+  std::string error{};  // Why the status is "refused" or "unknown".
+  std::string value;    // Up to 128 bytes of the value that a get returned.
   // The key and revision of the first 16 events that a watch delivered.
   std::vector<std::pair<std::string, Revision>> watch_events;
   std::int64_t us = 0;  // The request's latency inside the node.
@@ -330,6 +343,17 @@ struct FaultBegin {
 struct FaultEnd {
   std::string id;
   std::string kind;
+};
+
+// Event `fault.hit`: a fault toward clients did something to a request or a stream.
+struct FaultHit {
+  std::string id;  // As in FaultBegin.
+  // "lost" (a reply), "held" and then "released" (a write or the keep-alives of a lease), "broken"
+  // (a stream), or for a new watch "waited" (for no write), "delayed" or "compacted".
+  std::string_view effect;
+  std::string text;  // A sentence with the key and the true outcome, but no value.
+  LeaseId lease{};   // The lease whose keep-alives are held or released.
+  Duration ttl{};    // Its TTL.
 };
 
 // The type-specific content of an Event, with one alternative for each event type.
@@ -367,7 +391,8 @@ using Body = std::variant<NodeStart,
                           ReadIndex,
                           ClientResponse,
                           FaultBegin,
-                          FaultEnd>;
+                          FaultEnd,
+                          FaultHit>;
 
 // One event of a node: the envelope that all event types share, and the type-specific body.
 // Recorder::record() creates events.

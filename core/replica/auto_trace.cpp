@@ -19,7 +19,9 @@ void erase_keys_and_values(event::Body& body) {
   } else if (auto* txn = std::get_if<event::TxnApply>(&body)) {
     txn->keys.clear();
   } else if (auto* request = std::get_if<event::ClientRequest>(&body)) {
+    request->client = {};
     request->key.clear();
+    request->range_end.clear();
     request->value.clear();
     request->value_bytes = 0;
   } else if (auto* response = std::get_if<event::ClientResponse>(&body)) {
@@ -27,7 +29,10 @@ void erase_keys_and_values(event::Body& body) {
       response->index = {};  // An index without a value would denote a write.
     }
     response->value.clear();
+    response->error.clear();
     response->watch_events.clear();
+  } else if (auto* hit = std::get_if<event::FaultHit>(&body)) {
+    hit->text.clear();
   }
 }
 

@@ -602,7 +602,7 @@ void Replica::Impl::on_client_request(StepContext& ctx, ClientRequest client_req
             .format_message_id(identity_.node, {identity_.incarnation, client_request.id.value})
             .insert(0, "op.");
   }
-  tracer_.trace_request(ctx, request);
+  tracer_.trace_request(ctx, request, std::move(client_request.client));
   router_.dispatch(ctx, pending_.add(std::move(request)));
 }
 

@@ -44,6 +44,8 @@ struct RequestOrigin {
   std::optional<kv::AuthGuard> guard{};
   SharedAuthor author{};  // Set by AuthContext if the request may change keys.
   ResponseEncoding encoding = ResponseEncoding::binary;
+  bool uses_etcd_api = false;
+  net::SharedClientName client{};  // Set by AuthContext.
 };
 
 // Receives the response to a replica request, which may be an error. Called once per request.

@@ -74,8 +74,9 @@ void Submission::forward(KeyAccess access) && {
   if (!context.is_member_request()) {
     origin.guard = make_guard(access);
   }
+  origin.client = context.meter().record().client;
   if (!access.write_ranges.empty() || !access.leases.empty()) {
-    origin.author = context.meter().record().client;
+    origin.author = origin.client;
   }
   context.meter().on_submitted();
   kv::Request request = request_;

@@ -193,6 +193,7 @@ ClientAccount::ClientAccount(std::shared_ptr<ClientBudget> budget,
                              Trust trust)
     : budget_(std::move(budget)),
       address_(address_of(remote)),
+      remote_(remote),
       trust_(trust),
       opened_at_(budget_->options_.now()) {
   // The name has the whole IPv6 address instead of its network.

@@ -264,6 +264,9 @@ class ClientAccount : public std::enable_shared_from_this<ClientAccount> {
   // Returns the client's IPv4 address, or the /64 prefix of its IPv6 address, without the port.
   const std::string& address() const { return address_; }
 
+  // Returns the client's address and port, as "ip:port".
+  const std::string& remote() const { return remote_; }
+
   Trust trust() const { return trust_; }
 
   // Returns the client of the connection's latest request, for the Activity and the key history.
@@ -395,6 +398,7 @@ class ClientAccount : public std::enable_shared_from_this<ClientAccount> {
 
   const std::shared_ptr<ClientBudget> budget_;
   const std::string address_;
+  const std::string remote_;
   SharedClientName name_;  // Written only under the budget's mutex.
   std::atomic<Trust> trust_;
   std::atomic<bool> is_evicted_ = false;

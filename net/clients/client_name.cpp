@@ -14,10 +14,10 @@ ClientName::ClientName(std::string_view user_name,
       user_agent(truncate_utf8(agent, field_bytes_max)),
       id(fmt::format("{} {} {}{}", address, user.size(), user, user_agent)) {}
 
-std::string ClientName::describe() const {
+std::string ClientName::describe_at(std::string_view place) const {
   const std::string user_prefix = user.empty() ? "" : user + " at ";
   const std::string agent_suffix = user_agent.empty() ? "" : " (" + user_agent + ")";
-  return escape_controls(user_prefix + address + agent_suffix);
+  return escape_controls(fmt::format("{}{}{}", user_prefix, place, agent_suffix));
 }
 
 }  // namespace graftd::net

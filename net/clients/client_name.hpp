@@ -18,7 +18,10 @@ struct ClientName : Author {
   ClientName(std::string_view user_name, std::string_view ip_address, std::string_view agent);
 
   // Returns a text such as "alice at 10.0.0.7 (grpc-go/1.60.1)", with control characters escaped.
-  std::string describe() const;
+  std::string describe() const { return describe_at(address); }
+
+  // Like describe(), with `place` instead of the address.
+  std::string describe_at(std::string_view place) const;
 
   std::string user_agent;
   std::string id;  // Unique for the three fields.

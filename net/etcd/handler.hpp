@@ -25,6 +25,7 @@
 //   methods.hpp                   the table of methods, with their paths and permissions
 //   request_limits.hpp            the limits on the size and structure of requests
 //   start_gate.hpp                where calls wait while the member starts
+//   fault_gate.hpp                where streams wait for an injected fault
 //   service_context.hpp           access to the replica, response headers, error mapping
 //   ranges.hpp, transactions.hpp  the KV service (with txn_convert.hpp and submit_txn.hpp)
 //   result_handler.hpp            responses with keys (with range_output.hpp, response_encoder.hpp)
@@ -163,6 +164,9 @@ class Handler : public grpc::Call, public std::enable_shared_from_this<Handler> 
 
   // Ends the call with `status`, after any waiting response. Does nothing if the call has ended.
   void finish(grpc::Status status);
+
+  // Returns the status with which the call has ended, if it has.
+  const std::optional<grpc::Status>& end_status() const { return status_; }
 
   // Returns true if the call is running and the transport is waiting for a response.
   bool is_writable() const { return is_running_ && pull_ != nullptr; }

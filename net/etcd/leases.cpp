@@ -58,10 +58,23 @@ class KeepAliveHandler final
   static constexpr std::size_t waiting_max = 2 * kv::KeepAliveRequest::leases_max;
 
   void on_request(const pb::LeaseKeepAliveRequest& request) override {
-    waiting_.push_back(to_lease_id(request.id()));
-    if (waiting_.size() >= waiting_max) {
+    const LeaseId lease = to_lease_id(request.id());
+    if (waiting_.size() + held_ + 1 >= waiting_max) {
       pause_requests();
     }
+    if (!context().disturbs_leases()) {
+      return enqueue(lease);
+    }
+    // The stream's other leases are renewed while an injected fault holds this one.
+    ++held_;
+    context().ask_fault(KeepAlive{lease}, if_alive([this, lease](Verdict /*verdict*/) {
+                          --held_;
+                          enqueue(lease);
+                        }));
+  }
+
+  void enqueue(LeaseId lease) {
+    waiting_.push_back(lease);
     update_charge();
     advance();
   }
@@ -81,7 +94,7 @@ class KeepAliveHandler final
       send_next();
     } else if (!waiting_.empty()) {
       submit_batch();
-    } else if (is_half_closed()) {
+    } else if (is_half_closed() && held_ == 0) {
       finish({});
     }
   }
@@ -137,6 +150,7 @@ class KeepAliveHandler final
   }
 
   std::vector<LeaseId> waiting_;  // In order of arrival, beginning with the batch in progress.
+  std::size_t held_ = 0;          // The keep-alives that have yet to pass the FaultGate.
   bool is_renewing_ = false;
   std::vector<kv::LeaseRenewal>
       renewed_;                         // The unsent results of the last batch, in reverse order.

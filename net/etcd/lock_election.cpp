@@ -563,10 +563,25 @@ class ObserveHandler final : public StreamHandler<pb::LeaderRequest, pb::LeaderR
       if (output->error) {
         on_failure(*output->error);
       } else {
-        read_candidates(output->events.front()->revision);
+        on_change(*output->events.front());
       }
     }
     return output.has_value();
+  }
+
+  void on_change(const kv::WatchEvent& change) {
+    if (!context().disturbs_watches()) {
+      return read_candidates(change.revision);
+    }
+    is_watching_ = false;
+    context().ask_fault(StreamEvent{change.key.str(), change.revision},
+                        if_alive([this, revision = change.revision](Verdict verdict) {
+                          if (verdict == Verdict::break_stream) {
+                            watch_->trace_failure(broken_stream_error().message);
+                            return finish(broken_stream_error());
+                          }
+                          read_candidates(revision);
+                        }));
   }
 
   SharedCharge name_memory_;

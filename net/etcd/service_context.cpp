@@ -32,7 +32,9 @@ void silence_protobuf() {
 
 }  // namespace
 
-ServiceContext::ServiceContext(auth::Authorizer& authorizer, Options options)
+ServiceContext::ServiceContext(auth::Authorizer& authorizer,
+                               Options options,
+                               service::TraceFunction trace)
     : authorizer_(authorizer),
       options_(std::move(options)),
       watch_feed_(std::make_shared<service::WatchFeed>(
@@ -40,7 +42,8 @@ ServiceContext::ServiceContext(auth::Authorizer& authorizer, Options options)
           service::WatchFeedOptions{
               .leader_contact =
                   [member = options_.member] { return member->service.load().leader_contact(); },
-              .call_at = options_.call_at})),
+              .call_at = options_.call_at,
+              .trace = std::move(trace)})),
       start_gate_(std::make_shared<StartGate>(*this)),
       counters_(std::make_shared<std::vector<grpc::MethodCounters>>(all_methods().size())) {
   static std::once_flag silenced;
@@ -66,7 +69,8 @@ auth::RequestOrigin ServiceContext::origin(auth::RequestPurpose purpose) const {
           .purpose = purpose,
           .client_deadline = client_deadline_,
           .call = call_,
-          .encoding = encoding_};
+          .encoding = encoding_,
+          .uses_etcd_api = true};
 }
 
 void ServiceContext::submit(kv::Request request,
@@ -81,8 +85,19 @@ void ServiceContext::submit(kv::Request request,
 
 std::shared_ptr<service::WatchSet> ServiceContext::make_watch_set(
     net::ClientAccount& account, std::function<bool()> step) const {
-  return std::make_shared<service::WatchSet>(
-      watch_feed_, auth_context_, account.shared_from_this(), std::move(step));
+  return std::make_shared<service::WatchSet>(watch_feed_,
+                                             auth_context_,
+                                             account.shared_from_this(),
+                                             std::move(step),
+                                             origin(auth::RequestPurpose::ordinary));
+}
+
+void ServiceContext::ask_fault(StreamStep step, VerdictCallback done) {
+  options_.fault_gate->ask(
+      std::move(step),
+      [&authorizer = authorizer_, done = std::move(done)](Verdict verdict) mutable {
+        authorizer.post([done = std::move(done), verdict] { done(verdict); });
+      });
 }
 
 void ServiceContext::write_header(etcdserverpb::ResponseHeader& header,
@@ -120,6 +135,10 @@ void ServiceContext::on_service_change(Service service) {
 
 grpc::Status etcd_error(grpc::StatusCode code, std::string_view text) {
   return {code, "etcdserver: " + std::string(text)};
+}
+
+grpc::Status broken_stream_error() {
+  return {grpc::StatusCode::unavailable, "transport is closing"};
 }
 
 grpc::Status to_grpc_status(const kv::Error& error) {

@@ -2,6 +2,7 @@
 
 #include "core/replica/base/client_response.hpp"
 #include "net/auth/auth_context.hpp"
+#include "net/etcd/fault_gate.hpp"
 #include "net/grpc/call.hpp"
 #include "net/grpc/call_stats.hpp"
 #include "net/service/watch_feed.hpp"
@@ -43,6 +44,7 @@ struct Options {
   std::string peer_scheme = "http://";  // The same for peer URLs.
   // The timer for watches and for the StartGate. By default it never fires.
   service::CallAtFunction call_at = [](Instant /*time*/, const std::function<void()>& /*task*/) {};
+  FaultGate* fault_gate = nullptr;  // Null without -chaos. Must outlive the contexts.
 };
 
 // Gives etcd handlers access to the replica: it submits their requests with the client's
@@ -61,7 +63,8 @@ class ServiceContext : public std::enable_shared_from_this<ServiceContext> {
   }
 
   // Creates a context without a client. `authorizer` must outlive this object and its copies.
-  ServiceContext(auth::Authorizer& authorizer, Options options);
+  // `trace` is empty unless the node records the full trace.
+  ServiceContext(auth::Authorizer& authorizer, Options options, service::TraceFunction trace = {});
 
   // Returns a copy of this context for the requests of `client`, which waits for its responses
   // until `client_deadline`, or until `call` expires, and receives them in `encoding`.
@@ -90,6 +93,18 @@ class ServiceContext : public std::enable_shared_from_this<ServiceContext> {
               ResponseCallback done,
               std::optional<Duration> timeout = {},
               auth::RequestPurpose purpose = auth::RequestPurpose::ordinary);
+
+  // Return true if a handler must call ask_fault() before the steps of a watch, or of a keep-alive.
+  bool disturbs_watches() const {
+    return options_.fault_gate != nullptr && options_.fault_gate->disturbs_watches;
+  }
+
+  bool disturbs_leases() const {
+    return options_.fault_gate != nullptr && options_.fault_gate->disturbs_leases;
+  }
+
+  // Asks the injected faults about `step`. `done` runs later, on this context's thread.
+  void ask_fault(StreamStep step, VerdictCallback done);
 
   // Returns the feed that serves all watches on this context's thread.
   const std::shared_ptr<service::WatchFeed>& watch_feed() const { return watch_feed_; }
@@ -149,6 +164,9 @@ class ServiceContext : public std::enable_shared_from_this<ServiceContext> {
 // Returns a status with the message "etcdserver: " followed by `text`. `text` must match etcd's
 // wording exactly, because clients identify errors by comparing messages.
 grpc::Status etcd_error(grpc::StatusCode code, std::string_view text);
+// Returns the status with which a fault breaks a stream. gRPC reports a lost connection like this,
+// so every client resumes after it. "no leader" would end a watch of etcd's Go client for good.
+grpc::Status broken_stream_error();
 // Converts a replica error to the status and message that etcd returns in the same situation.
 // Errors without an etcd equivalent keep their own message, prefixed with "graftd: ".
 grpc::Status to_grpc_status(const kv::Error& error);

@@ -75,6 +75,14 @@ service::WatchOptions to_watch_options(const pb::WatchCreateRequest& request,
 }
 
 class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchResponse> {
+ public:
+  ~WatchHandler() override {
+    if (watches_ != nullptr && end_status()) {
+      watches_->trace_failure(end_status()->message);
+    }
+  }
+
+ private:
   // A request, reduced to what its execution needs.
   struct QueuedRequest {
     pb::WatchRequest::RequestUnionCase kind = pb::WatchRequest::REQUEST_UNION_NOT_SET;
@@ -140,7 +148,7 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
   // Starts waiting requests, and sends at most one response. Returns true if more may follow.
   bool step() {
     start_requests();
-    if (!is_writable()) {
+    if (!is_writable() || awaits_verdict_) {
       return false;
     }
     if (const std::optional<kv::Error>& error = watches_->load_error()) {
@@ -197,6 +205,37 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
         responses_.size() >= queued_max) {
       return;
     }
+    is_reading_revisions_ = true;
+    const std::size_t count = requests_.size();
+    if (context().disturbs_watches()) {
+      hold_new_watches(count);
+    } else {
+      read_revisions(count);
+    }
+  }
+
+  // Lets an injected fault hold the watches among the first `count` requests, all at the same time.
+  void hold_new_watches(std::size_t count) {
+    const auto held = std::make_shared<std::size_t>(0);
+    for (const QueuedRequest& request : requests_) {
+      // Otherwise a client could cause a compaction with a watch that is then denied.
+      if (request.kind == pb::WatchRequest::kCreateRequest && request.rejection.empty() &&
+          !client().authorize_watch(request.options.range)) {
+        ++*held;
+        context().ask_fault(NewWatch{request.options.range, request.options.start_revision},
+                            if_alive([this, held, count](Verdict /*verdict*/) {
+                              if (--*held == 0) {
+                                read_revisions(count);
+                              }
+                            }));
+      }
+    }
+    if (*held == 0) {
+      read_revisions(count);
+    }
+  }
+
+  void read_revisions(std::size_t count) {
     Revision oldest_start;
     for (const QueuedRequest& request : requests_) {
       const Revision start = request.options.start_revision;
@@ -204,10 +243,8 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
         oldest_start = start;
       }
     }
-    is_reading_revisions_ = true;
-    auto execute = if_alive([this, count = requests_.size()](const replica::ClientResponse& state) {
-      execute_requests(count, state);
-    });
+    auto execute = if_alive(
+        [this, count](const replica::ClientResponse& state) { execute_requests(count, state); });
     // A client without access neither learns the revision nor causes work in the replica.
     const auth::AuthResult denial = client().authorize_route();
     if (denial) {
@@ -314,7 +351,24 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
       return;
     }
     sending_ = Sending{std::move(output), {events_field, wire_format()}};
-    send_events();
+    if (context().disturbs_watches()) {
+      await_verdict(*sending_->output.events.front());
+    } else {
+      send_events();
+    }
+  }
+
+  // Lets an injected fault break the stream in place of the events that begin with `first`.
+  void await_verdict(const kv::WatchEvent& first) {
+    awaits_verdict_ = true;
+    context().ask_fault(StreamEvent{first.key.str(), first.revision},
+                        if_alive([this](Verdict verdict) {
+                          if (verdict == Verdict::break_stream) {
+                            return finish(broken_stream_error());
+                          }
+                          awaits_verdict_ = false;
+                          watches_->run();
+                        }));
   }
 
   // Sends the events in sending_, or their next fragment. Clients join consecutive fragments, so no
@@ -435,6 +489,7 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
   std::optional<Revision> progress_revision_;  // Set while a progress request is being executed.
   std::list<QueuedResponse> responses_;
   std::optional<Sending> sending_;
+  bool awaits_verdict_ = false;  // Nothing is sent until an injected fault has seen sending_.
   std::optional<grpc::Status> final_status_;  // Sent after the queued responses.
 };
 

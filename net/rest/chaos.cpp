@@ -223,9 +223,72 @@ json::object to_json(const peers::ActiveLinkFault& active, Instant now) {
   return out;
 }
 
+json::object to_json(const faults::ActiveClientFault& active, Instant now) {
+  json::object out{{"id", active.id},
+                   {"fault", faults::words_of(active.fault.kind).name},
+                   {"seed", active.fault.seed}};
+  if (active.expires_at) {
+    out["ttl_ns"] = std::max(Duration::zero(), *active.expires_at - now).count() * 1000;
+  }
+  out["counts"] = {{"seen", active.schedule.chances()}, {"hit", active.schedule.hits()}};
+  return out;
+}
+
+// Returns the object in the body of a request, or the error message.
+std::expected<json::object, std::string> parse_fault_body(std::string_view text) {
+  constexpr std::size_t text_bytes_max = 4096;
+  if (text.size() > text_bytes_max) {
+    return std::unexpected(fmt::format("the body must be at most {} bytes", text_bytes_max));
+  }
+  boost::system::error_code error;
+  json::value document = json::parse(text, error);
+  if (error || !document.is_object()) {
+    return std::unexpected("the body must be a JSON object: " +
+                           (error ? error.message() : "found another JSON type"));
+  }
+  return std::move(document.get_object());
+}
+
+std::optional<Duration> parse_fault_ttl(FieldReader& reader) {
+  const std::optional<Duration> ttl = reader.duration("ttl_ns", ttl_max);
+  if (ttl == Duration::zero()) {
+    reader.reject("\"ttl_ns\" must be more than 0; omit it for a fault that never expires");
+  }
+  return ttl;
+}
+
+std::uint64_t parse_fault_seed(FieldReader& reader, std::string_view body) {
+  return reader.unsigned_integer("seed").value_or(digest_of(body).value & json_safe_mask);
+}
+
+std::expected<faults::ClientFault, std::string> parse_client_fault(std::string_view text) {
+  const auto fields = parse_fault_body(text);
+  if (!fields) {
+    return std::unexpected(fields.error());
+  }
+  FieldReader reader(*fields);
+  for (const auto& field : *fields) {
+    if (const std::string_view name = field.key();
+        name != "fault" && name != "seed" && name != "ttl_ns") {
+      reader.reject(fmt::format("a fault toward clients has no field \"{}\"", name));
+    }
+  }
+  const auto kind = faults::find_client_fault(reader.text("fault", ""));
+  if (!kind) {
+    reader.reject("\"fault\" must be one of " + faults::client_fault_names());
+  }
+  const std::uint64_t seed = parse_fault_seed(reader, text);
+  const std::optional<Duration> ttl = parse_fault_ttl(reader);
+  if (!reader.error().empty()) {
+    return std::unexpected(reader.error());
+  }
+  return faults::ClientFault{*kind, seed, ttl};
+}
+
 constexpr std::string_view chaos_path = "/chaos";
 constexpr std::string_view chaos_prefix = "/chaos/";
 constexpr std::string_view links_prefix = "/chaos/links/";
+constexpr std::string_view clients_prefix = "/chaos/clients/";
 constexpr std::size_t fault_id_bytes_max = 64;
 
 bool is_valid_fault_id(std::string_view text) {
@@ -245,17 +308,24 @@ http::Response method_not_allowed(std::string_view allowed) {
 }
 
 http::Response handle_all_faults(const http::Request& request,
-                                 peers::LinkFaults& faults,
+                                 peers::LinkFaults& links,
+                                 faults::ClientFaults& clients,
                                  Instant now) {
   if (request.method == "GET") {
-    json::array active;
-    for (const peers::ActiveLinkFault& fault : faults.list()) {
-      active.push_back(to_json(fault, now));
+    json::array link_faults;
+    for (const peers::ActiveLinkFault& fault : links.list()) {
+      link_faults.push_back(to_json(fault, now));
     }
-    return http::json_response(200, json::serialize(json::object{{"faults", std::move(active)}}));
+    json::array client_faults;
+    for (const auto& [kind, fault] : clients.all()) {
+      client_faults.push_back(to_json(fault, now));
+    }
+    const json::object all{{"faults", link_faults}, {"client_faults", client_faults}};
+    return http::json_response(200, json::serialize(all));
   }
   if (request.method == "DELETE") {
-    return http::json_response(200, json::serialize(json::object{{"removed", faults.clear()}}));
+    const std::size_t removed = links.clear() + clients.clear();
+    return http::json_response(200, json::serialize(json::object{{"removed", removed}}));
   }
   return method_not_allowed("GET, DELETE");
 }
@@ -283,15 +353,25 @@ http::Response handle_put_fault(const std::string& id,
   return http::json_response(200, "{}");
 }
 
-http::Response handle_link_fault(const std::string& id,
-                                 const http::Request& request,
-                                 peers::LinkFaults& faults,
-                                 Instant now) {
+http::Response handle_put_fault(const std::string& id,
+                                const http::Request& request,
+                                faults::ClientFaults& clients,
+                                Instant now) {
+  const auto parsed = parse_client_fault(request.body);
+  if (!parsed) {
+    return http::json_error(400, "bad_request", parsed.error());
+  }
+  return http::json_response(200, json::serialize(to_json(clients.put(id, *parsed, now), now)));
+}
+
+template <class Faults>
+http::Response handle_one_fault(const std::string& id,
+                                const http::Request& request,
+                                Faults& faults,
+                                Instant now) {
   if (!is_valid_fault_id(id)) {
     return http::json_error(
-        400,
-        "bad_request",
-        "the ID of a link fault must be 1 to 64 letters, digits, '-', '.' or '_'");
+        400, "bad_request", "the ID of a fault must be 1 to 64 letters, digits, '-', '.' or '_'");
   }
   if (request.method == "PUT") {
     return handle_put_fault(id, request, faults, now);
@@ -301,7 +381,7 @@ http::Response handle_link_fault(const std::string& id,
   }
   if (!faults.remove(id)) {
     return http::json_error(
-        404, "not_found", fmt::format("there is no link fault {}; it may have expired", id));
+        404, "not_found", fmt::format("there is no fault {}; it may have expired", id));
   }
   return http::json_response(200, "{\"removed\":1}");
 }
@@ -309,19 +389,12 @@ http::Response handle_link_fault(const std::string& id,
 }  // namespace
 
 std::expected<peers::LinkFault, LinkFaultError> parse_link_fault(std::string_view text) {
-  constexpr std::size_t text_bytes_max = 4096;
-  if (text.size() > text_bytes_max) {
-    return std::unexpected(
-        LinkFaultError{fmt::format("the body must be at most {} bytes", text_bytes_max)});
+  const auto fields = parse_fault_body(text);
+  if (!fields) {
+    return std::unexpected(LinkFaultError{fields.error()});
   }
-  boost::system::error_code error;
-  const json::value document = json::parse(json::string_view(text.data(), text.size()), error);
-  if (error || !document.is_object()) {
-    return std::unexpected(LinkFaultError{"the body must be a JSON object: " +
-                                          (error ? error.message() : "found another JSON type")});
-  }
-  FieldReader reader(document.get_object());
-  reject_unknown_fields(document.get_object(), reader);
+  FieldReader reader(*fields);
+  reject_unknown_fields(*fields, reader);
   peers::LinkFault fault;
   fault.peer.text = reader.text("peer", "");
   if (fault.peer.text.empty()) {
@@ -330,11 +403,8 @@ std::expected<peers::LinkFault, LinkFaultError> parse_link_fault(std::string_vie
   fault.direction = parse_direction(reader);
   fault.rpc = parse_rpc_filter(reader);
   parse_effects(reader, fault);
-  fault.ttl = reader.duration("ttl_ns", ttl_max);
-  if (fault.ttl == Duration::zero()) {
-    reader.reject("\"ttl_ns\" must be more than 0; omit it for a fault that never expires");
-  }
-  fault.seed = reader.unsigned_integer("seed").value_or(digest_of(text).value & json_safe_mask);
+  fault.ttl = parse_fault_ttl(reader);
+  fault.seed = parse_fault_seed(reader, text);
   if (!reader.error().empty()) {
     return std::unexpected(LinkFaultError{reader.error()});
   }
@@ -345,18 +415,24 @@ bool is_chaos_path(std::string_view path) {
   return path == chaos_path || path.starts_with(chaos_prefix);
 }
 
-http::Response handle_chaos(const http::Request& request, peers::LinkFaults& faults, Instant now) {
-  const std::string_view path = request.path;
+http::Response handle_chaos(const http::Request& request,
+                            peers::LinkFaults& links,
+                            faults::ClientFaults& clients,
+                            Instant now) {
+  const std::string& path = request.path;
   if (path == chaos_path) {
-    return handle_all_faults(request, faults, now);
+    return handle_all_faults(request, links, clients, now);
   }
   if (path.starts_with(links_prefix)) {
-    return handle_link_fault(std::string(path.substr(links_prefix.size())), request, faults, now);
+    return handle_one_fault(path.substr(links_prefix.size()), request, links, now);
+  }
+  if (path.starts_with(clients_prefix)) {
+    return handle_one_fault(path.substr(clients_prefix.size()), request, clients, now);
   }
   return http::json_error(
       404,
       "not_found",
-      fmt::format("no endpoint at {}; use /chaos or /chaos/links/ID", request.path));
+      fmt::format("no endpoint at {}; use /chaos, /chaos/links/ID or /chaos/clients/ID", path));
 }
 
 }  // namespace graftd::rest

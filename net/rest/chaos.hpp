@@ -1,5 +1,6 @@
 #pragma once
 
+#include "net/faults/client_faults.hpp"
 #include "net/http/message.hpp"
 #include "net/peers/link_faults.hpp"
 
@@ -8,12 +9,13 @@
 #include <string_view>
 
 // The fault injection API of a node that was started with -chaos. It injects faults into the node's
-// connections to its peers.
+// connections to its peers, and faults toward the clients of etcd's API.
 //
-//   PUT    /chaos/links/{id}   adds a fault, or replaces the one with that ID
-//   DELETE /chaos/links/{id}   removes a fault
-//   DELETE /chaos              removes all faults
-//   GET    /chaos              lists the active faults: {"faults":[{"id":…,…,"counts":{…}}]}
+//   PUT    /chaos/links/{id}     adds a link fault, or replaces the one with that ID
+//   PUT    /chaos/clients/{id}   the same toward clients: {"fault":"lose","seed":…,"ttl_ns":…}
+//   DELETE /chaos/links/{id}     removes a fault; likewise /chaos/clients/{id}
+//   DELETE /chaos                removes all faults
+//   GET    /chaos                lists the faults: {"faults":[{"id":…,…}],"client_faults":[…]}
 //
 // Any other path below /chaos returns 404.
 
@@ -22,9 +24,12 @@ namespace graftd::rest {
 // Returns true if `path` is /chaos or lies below it, and so belongs to the fault injection API.
 bool is_chaos_path(std::string_view path);
 
-// Serves a request to the fault injection API (/chaos): lists, adds or removes link faults in
-// `faults`. Returns the JSON result or an error response. Fault TTLs are measured from `now`.
-http::Response handle_chaos(const http::Request& request, peers::LinkFaults& faults, Instant now);
+// Serves a request to the fault injection API (/chaos): lists, adds or removes faults. Returns the
+// JSON result or an error response. Fault TTLs are measured from `now`.
+http::Response handle_chaos(const http::Request& request,
+                            peers::LinkFaults& links,
+                            faults::ClientFaults& clients,
+                            Instant now);
 
 // The reason why parse_link_fault() rejected a fault as invalid or unsupported.
 struct LinkFaultError {

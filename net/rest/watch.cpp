@@ -110,12 +110,14 @@ std::string render_watch_error(const ResponseFormat& format, const http::Respons
 
 std::optional<kv::Error> WatchStream::start(const kv::WatchRequest& request,
                                             const std::shared_ptr<auth::AuthContext>& auth_context,
-                                            const replica::ClientResponse& state) {
-  watch_ =
-      std::make_shared<service::WatchSet>(feed_, auth_context, account_, [weak = weak_from_this()] {
-        const auto self = weak.lock();
-        return self != nullptr && self->step();
-      });
+                                            const replica::ClientResponse& state,
+                                            const std::string& op_id) {
+  const auto step_if_alive = [weak = weak_from_this()] {
+    const auto self = weak.lock();
+    return self != nullptr && self->step();
+  };
+  watch_ = std::make_shared<service::WatchSet>(
+      feed_, auth_context, account_, step_if_alive, auth::RequestOrigin{.op_id = op_id});
   auth_context->on_access_revoked([weak = weak_from_this()](const kv::Error& error) {
     if (const auto self = weak.lock()) {
       self->fail(error);
@@ -151,6 +153,7 @@ bool WatchStream::step() {
   if (error_) {
     const http::Response failure = render_failure(*error_);
     watch_->meter().on_error(failure.error.value());
+    watch_->trace_failure(error_->reason());
     // An error cannot follow an incomplete message, so the client then sees only the end.
     const bool is_within_message =
         sent_ > 0 && sending_.events[sent_ - 1]->revision == sending_.events[sent_]->revision;

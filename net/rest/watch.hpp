@@ -45,10 +45,11 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
       : feed_(std::move(feed)), account_(std::move(account)), format_(format) {}
 
   // Starts to watch what `request` selects. Returns nullopt, or an error of WatchSet::add(), which
-  // also describes `state`. `auth_context` is the authenticated client.
+  // also describes `state`. `auth_context` is the authenticated client, and `op_id` its trace ID.
   std::optional<kv::Error> start(const kv::WatchRequest& request,
                                  const std::shared_ptr<auth::AuthContext>& auth_context,
-                                 const replica::ClientResponse& state);
+                                 const replica::ClientResponse& state,
+                                 const std::string& op_id = "");
 
   // Passes the next part of the body to `write_chunk`, now or later. Requires: start() succeeded.
   void next_chunk(http::ChunkWriter write_chunk);

@@ -9,6 +9,7 @@
 #include "net/service/slice_scheduler.hpp"
 #include "net/service/waiting_watches.hpp"
 #include "net/service/watch_cursor.hpp"
+#include "net/service/watch_tracer.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -53,6 +54,7 @@ using CallAtFunction = std::function<void(Instant, std::function<void()>)>;
 struct WatchFeedOptions {
   std::function<LeaderContact()> leader_contact;
   CallAtFunction call_at;
+  TraceFunction trace{};  // Empty unless the node records the full trace.
 };
 
 // Follows the store's changes for the WatchSets of one thread, and schedules their work. Must be

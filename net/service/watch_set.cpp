@@ -45,7 +45,8 @@ std::string scheduling_name(const auth::AuthContext& context, const net::ClientA
 WatchSet::WatchSet(std::shared_ptr<WatchFeed> feed,
                    std::shared_ptr<auth::AuthContext> auth_context,
                    std::shared_ptr<net::ClientAccount> account,
-                   std::function<bool()> step)
+                   std::function<bool()> step,
+                   const auth::RequestOrigin& origin)
     : ScheduledTask(scheduling_name(*auth_context, *account)),
       feed_(std::move(feed)),
       auth_context_(std::move(auth_context)),
@@ -55,6 +56,10 @@ WatchSet::WatchSet(std::shared_ptr<WatchFeed> feed,
       reauthorizer_(*auth_context_),
       output_encoder_(*feed_, *this, account_, turn_) {
   feed_->sets_.insert(this);
+  if (const TraceFunction& trace = feed_->options().trace) {
+    event::Client client{account_->name()->describe_at(account_->remote()), origin.uses_etcd_api};
+    tracer_ = std::make_unique<WatchTracer>(trace, std::move(client), origin.op_id);
+  }
 }
 
 WatchSet::~WatchSet() {
@@ -86,7 +91,7 @@ std::optional<kv::Error> WatchSet::check_size(std::size_t bytes) const {
 std::optional<kv::Error> WatchSet::add(std::int64_t id,
                                        WatchOptions options,
                                        const replica::ClientResponse& state) {
-  return insert(id, std::move(options), state, {});
+  return trace_and_insert(id, std::move(options), state, {});
 }
 
 std::optional<kv::Error> WatchSet::replace(std::int64_t id,
@@ -97,7 +102,27 @@ std::optional<kv::Error> WatchSet::replace(std::int64_t id,
     count_charge = std::move(found->second.count_charge);
     remove(id);
   }
-  return insert(id, std::move(options), state, std::move(count_charge));
+  return trace_and_insert(id, std::move(options), state, std::move(count_charge));
+}
+
+std::optional<kv::Error> WatchSet::trace_and_insert(std::int64_t id,
+                                                    WatchOptions options,
+                                                    const replica::ClientResponse& state,
+                                                    net::Charge count_charge) {
+  if (tracer_) {
+    tracer_->begin(id, options);
+  }
+  std::optional<kv::Error> error = insert(id, std::move(options), state, std::move(count_charge));
+  if (tracer_ && error) {
+    tracer_->end(id, error->reason());
+  }
+  return error;
+}
+
+void WatchSet::trace_failure(const std::string& error) {
+  if (tracer_) {
+    tracer_->end_all(error);
+  }
 }
 
 std::optional<kv::Error> WatchSet::insert(std::int64_t id,
@@ -158,6 +183,9 @@ bool WatchSet::remove(std::int64_t id) {
   const auto found = watches_.find(id);
   if (found == watches_.end()) {
     return false;
+  }
+  if (tracer_) {
+    tracer_->end(id, "");
   }
   WatchCursor& watch = found->second;
   feed_->unpark(watch);
@@ -227,6 +255,9 @@ void WatchSet::skip_to_event(WatchCursor& watch, const SharedBatch& batch) {
 }
 
 void WatchSet::fail(WatchCursor& watch, kv::Error error) {
+  if (tracer_) {
+    tracer_->end(watch.id, error.reason());
+  }
   feed_->unpark(watch);
   set_progress_time(watch, std::nullopt);
   watch.error = std::make_unique<kv::Error>(std::move(error));

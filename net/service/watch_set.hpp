@@ -37,11 +37,13 @@ namespace graftd::service {
 // Must be owned by a shared_ptr. Destroying the set releases all that its watches hold.
 class WatchSet final : public ScheduledTask {
  public:
-  // `auth_context` is the authenticated client. `step` must not own this object.
+  // `auth_context` is the authenticated client, and `origin` describes its request in the trace.
+  // `step` must not own this object.
   WatchSet(std::shared_ptr<WatchFeed> feed,
            std::shared_ptr<auth::AuthContext> auth_context,
            std::shared_ptr<net::ClientAccount> account,
-           std::function<bool()> step);
+           std::function<bool()> step,
+           const auth::RequestOrigin& origin = {});
   ~WatchSet() override;
 
   // Adds the watch `id`, which must not be in use. `state` is a recent response of the replica,
@@ -96,6 +98,9 @@ class WatchSet final : public ScheduledTask {
   // Requires: there is a barrier.
   bool try_pass_barrier();
 
+  // Records in the trace that the stream has failed with `error`, which ends all of its watches.
+  void trace_failure(const std::string& error);
+
   // Returns the meter of the request that has the watches.
   net::RequestMeter& meter() const { return auth_context_->meter(); }
 
@@ -118,6 +123,10 @@ class WatchSet final : public ScheduledTask {
     std::uint64_t resume_at = 0;              // Where the next part starts.
   };
 
+  std::optional<kv::Error> trace_and_insert(std::int64_t id,
+                                            WatchOptions options,
+                                            const replica::ClientResponse& state,
+                                            net::Charge count_charge);
   std::optional<kv::Error> insert(std::int64_t id,
                                   WatchOptions options,
                                   const replica::ClientResponse& state,
@@ -164,6 +173,7 @@ class WatchSet final : public ScheduledTask {
   const std::shared_ptr<net::ClientAccount> account_;
   const std::function<bool()> step_;
   const net::Charge charge_;
+  std::unique_ptr<WatchTracer> tracer_;  // Null unless the node records the full trace.
 
   std::map<std::int64_t, WatchCursor> watches_;
   std::size_t large_watch_bytes_ = 0;  // The memory of the watches with long keys.

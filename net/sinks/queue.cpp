@@ -38,9 +38,12 @@ std::size_t approximate_event_bytes(const event::Event& event) {
                  [](const event::NodeStat& body) { return body.report.size(); },
                  [](const event::Apply& body) { return body.log_hashes.size() * sizeof(Digest); },
                  [](const event::ClientRequest& body) {
-                   return body.key.size() + body.value.size();
+                   return body.client.name.size() + body.key.size() + body.range_end.size() +
+                          body.value.size();
                  },
-                 [](const event::ClientResponse& body) { return body.value.size(); },
+                 [](const event::ClientResponse& body) {
+                   return body.error.size() + body.value.size();
+                 },
                  [](const event::ConfigurationChange& body) {
                    return body.configuration.members.size() * sizeof(Member) * 2;
                  },

@@ -250,6 +250,9 @@ bool Server::Impl::deliver(std::string documents, std::function<void()> done) {
 void Server::Impl::on_events(std::vector<ingest::StoredEvent> events) {
   if (!events.empty()) {
     has_received_events = true;
+    if (options.on_event) {
+      std::ranges::for_each(events, std::ref(options.on_event));
+    }
     event_log.add(std::move(events), clock.now_us());
     tick_soon();
   }

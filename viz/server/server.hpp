@@ -109,6 +109,8 @@ struct Options {
   ScenarioRunner replay_scenario{};
   bool opens_lessons = false;  // The path "/" shows the lessons instead of a cluster.
   std::optional<std::string> lesson_script{};  // If set, the lessons open this text first.
+  // Optional. Sees each event when it arrives, which is in order only for the events of one node.
+  std::function<void(const ingest::StoredEvent&)> on_event{};
   // Receives the server's log messages, including the audit log.
   NoticeLogger logger = [](const LogNotice&) {};
 };

@@ -301,7 +301,9 @@ HttpRouter::HttpRouter(const Options& options,
                         .watch_progress_interval = options.watch_progress_interval,
                         .scheme = options.client_uses_tls() ? "https://" : "http://",
                         .peer_scheme = options.peers_use_tls() ? "https://" : "http://",
-                        .call_at = callbacks_.call_at})) {}
+                        .call_at = callbacks_.call_at,
+                        .fault_gate = callbacks_.fault_gate},
+          callbacks_.trace)) {}
 
 HttpRouter::AuthContextPtr HttpRouter::make_auth_context(const http::Request& request,
                                                          auth::RequiredPermission required) {
@@ -548,11 +550,16 @@ void HttpRouter::start_watch(const AuthContextPtr& auth_context,
       kv::WatchRequest{
           .range = watch.range, .is_continuation = true, .keep_from = watch.start_revision},
       callbacks_.now() + call.timeout,
-      {std::move(call.op_id), received_at},
-      [this, auth_context, stream, watch, route = call.route, respond = std::move(respond)](
-          replica::ClientResponse result) {
+      {"", received_at},
+      [this,
+       auth_context,
+       stream,
+       watch,
+       route = call.route,
+       op_id = call.op_id,
+       respond = std::move(respond)](replica::ClientResponse result) {
         if (std::holds_alternative<kv::WatchResponse>(result.body)) {
-          if (std::optional<kv::Error> error = stream->start(watch, auth_context, result)) {
+          if (std::optional<kv::Error> error = stream->start(watch, auth_context, result, op_id)) {
             result.body = *std::move(error);
           }
         }

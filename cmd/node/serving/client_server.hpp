@@ -99,6 +99,8 @@ struct HttpCallbacks {
   // keys, or an empty string. Must be thread-safe.
   std::function<std::string(bool with_names)> health = [](bool) { return std::string(); };
   const sinks::RecentEvents* recent_events = nullptr;  // Must outlive the server.
+  etcd::FaultGate* fault_gate = nullptr;               // Likewise. Null without -chaos.
+  service::TraceFunction trace{};  // Empty unless the node records the full trace.
 };
 
 // Returns the limits on key size, value size and operations per request that the HTTP API enforces

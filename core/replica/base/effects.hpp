@@ -39,6 +39,7 @@ struct ClientRequest {
   // Optional. Returns true if the client still waits at the given time. Once a read is executed in
   // slices, this function takes the place of `deadline`.
   std::function<bool(Instant)> is_awaited{};
+  event::Client client{};  // Only for the full trace.
 };
 
 // The input that reports that the Effects::snapshot_write in flight is durable.

@@ -50,6 +50,7 @@ void add_lease_changes(event::TxnApply& traced,
   for (const kv::Operation& operation : txn_result.succeeded ? txn->then_ops : txn->else_ops) {
     if (const auto* revoke = std::get_if<kv::RevokeLeaseOp>(&operation)) {
       traced.revoked_leases.push_back(revoke->id);
+      traced.is_expiry = revoke->as_of != Index{};
     }
   }
   for (const kv::OperationResult& result : txn_result.results) {
@@ -58,6 +59,93 @@ void add_lease_changes(event::TxnApply& traced,
     }
   }
 }
+
+// ---- What a request is about ----
+
+std::string_view name_of(kv::ReadConsistency consistency) {
+  return consistency == kv::ReadConsistency::local ? "local" : "linearizable";
+}
+
+void trace_put(event::ClientRequest& traced, const kv::PutOp& put) {
+  traced.key = put.key;
+  traced.value = put.value.view().substr(0, traced_value_bytes_max);
+  traced.value_bytes = put.value.size();
+}
+
+// Traces the first operation of `txn` that writes. Returns false if it has none.
+bool trace_first_write(event::ClientRequest& traced, const kv::Txn& txn) {
+  const auto trace = [&](const kv::Operation& operation) {
+    if (const auto* put = std::get_if<kv::PutOp>(&operation)) {
+      trace_put(traced, *put);
+    } else if (const auto* update = std::get_if<kv::UpdateOp>(&operation)) {
+      traced.key = update->key;
+    } else if (const auto* del = std::get_if<kv::DeleteRangeOp>(&operation)) {
+      trace_range(traced, del->range);
+    } else if (const auto* revoke = std::get_if<kv::RevokeLeaseOp>(&operation)) {
+      traced.lease = revoke->id;
+    } else {
+      const auto* nested = std::get_if<kv::NestedTxn>(&operation);
+      return nested != nullptr && trace_first_write(traced, nested->nested.front());
+    }
+    return true;
+  };
+  return std::ranges::any_of(txn.then_ops, trace) || std::ranges::any_of(txn.else_ops, trace);
+}
+
+void trace_txn_request(event::ClientRequest& traced, const kv::TxnRequest& request) {
+  const kv::Txn& txn = request.txn;
+  if (trace_first_write(traced, txn)) {
+    return;
+  }
+  if (kv::is_read_only(txn)) {
+    traced.consistency = name_of(request.consistency);
+  }
+  const auto* read = txn.then_ops.empty() ? nullptr : std::get_if<kv::RangeOp>(txn.then_ops.data());
+  if (read != nullptr) {
+    trace_range(traced, read->range);
+  } else if (!txn.comparisons.empty()) {
+    trace_range(traced, txn.comparisons.front().range);
+  }
+}
+
+void trace_subject(event::ClientRequest& traced, const kv::Request& request) {
+  std::visit(
+      Overloaded{
+          [&](const kv::GetRequest& get) {
+            traced.key = get.key;
+            traced.consistency = name_of(get.consistency);
+          },
+          [&](const kv::RangeRequest& range) {
+            trace_range(traced, range.range);
+            traced.revision = range.revision;
+            traced.consistency = range.continue_at ? "" : name_of(range.consistency);
+          },
+          [&](const kv::PagesRequest& pages) { trace_range(traced, pages.ranges.front().range); },
+          [&](const kv::PutRequest& put) {
+            if (!put.pairs.empty()) {
+              trace_put(traced, put.pairs.front());
+            }
+          },
+          [&](const kv::DeleteRequest& del) { traced.key = del.key; },
+          [&](const kv::TxnRequest& txn) { trace_txn_request(traced, txn); },
+          [&](const kv::WatchRequest& watch) {
+            traced.key = watch.range.from;
+            // One poll serves the watches of many clients, which net/service traces.
+            if (watch.is_continuation) {
+              traced.kind = "poll";
+            }
+          },
+          [&](const kv::CompactRequest& compact) {
+            traced.revision = compact.revision.value_or(Revision{});
+          },
+          [&](const kv::KeepAliveRequest& keep_alive) { traced.lease = keep_alive.leases.front(); },
+          [&](const kv::LeasesRequest& leases) { traced.lease = leases.lease; },
+          [](const auto&) {},
+      },
+      request);
+}
+
+// ---- Log entries ----
 
 // The maximum number of bytes of a value that a summary includes. The log hash covers all bytes.
 constexpr std::size_t value_preview_bytes = 128;
@@ -134,26 +222,15 @@ void RequestTracer::trace_txn(event::Context& ctx,
   recorder_.record(ctx, std::move(traced));
 }
 
-void RequestTracer::trace_request(event::Context& ctx, const PendingRequest& request) {
+void RequestTracer::trace_request(event::Context& ctx,
+                                  const PendingRequest& request,
+                                  event::Client&& client) {
   if (!recorder_.is_full_trace()) {
     return;
   }
-  event::ClientRequest traced{.op = request.op_id, .kind = traits_of(request.request).name};
-  if (const auto* get = std::get_if<kv::GetRequest>(&request.request)) {
-    traced.key = get->key;
-    traced.consistency = get->consistency == kv::ReadConsistency::local ? "local" : "linearizable";
-  } else if (const auto* put = std::get_if<kv::PutRequest>(&request.request);
-             put != nullptr && !put->pairs.empty()) {
-    traced.key = put->pairs.front().key;
-    traced.value = put->pairs.front().value.view().substr(0, traced_value_bytes_max);
-    traced.value_bytes = put->pairs.front().value.size();
-  } else if (const auto* del = std::get_if<kv::DeleteRequest>(&request.request)) {
-    traced.key = del->key;
-  } else if (const auto* watch = std::get_if<kv::WatchRequest>(&request.request)) {
-    traced.key = watch->range.from;
-  } else if (const auto* keep_alive = std::get_if<kv::KeepAliveRequest>(&request.request)) {
-    traced.lease = keep_alive->leases.front();
-  }
+  event::ClientRequest traced{
+      .op = request.op_id, .kind = traits_of(request.request).name, .client = std::move(client)};
+  trace_subject(traced, request.request);
   recorder_.record_as_cause(ctx, std::move(traced));
 }
 
@@ -172,6 +249,7 @@ void RequestTracer::trace_response(event::Context& ctx,
                  [&](const kv::AppliedResponse& applied) {
                    traced.status = "ok";
                    traced.index = is_write_request ? applied.index : Index{};
+                   traced.revision = applied.revision;
                  },
                  [&](const kv::GetResponse& get_response) {
                    traced.status = "ok";
@@ -184,6 +262,11 @@ void RequestTracer::trace_response(event::Context& ctx,
                  [&](const kv::TxnResponse& txn) {
                    traced.status = txn.result.succeeded ? "ok" : "else";
                    traced.index = is_write_request ? txn.index : Index{};
+                   traced.revision = txn.revision;
+                 },
+                 [&](const kv::RangeResponse& range) {
+                   traced.status = "ok";
+                   traced.revision = range.revision;
                  },
                  [&](const kv::WatchResponse& watch) {
                    traced.status = "ok";
@@ -195,12 +278,25 @@ void RequestTracer::trace_response(event::Context& ctx,
                    traced.status = keep_alive.renewals.front().ttl != Duration{} ? "ok" : "missing";
                  },
                  [&](const kv::NotFound&) { traced.status = "missing"; },
-                 [&](const kv::Error&) { traced.status = "refused"; },
-                 [&](const kv::UnknownOutcome&) { traced.status = "unknown"; },
+                 [&](const kv::Error& error) {
+                   traced.status = "refused";
+                   traced.error = error.reason();
+                 },
+                 [&](const kv::UnknownOutcome& unknown) {
+                   traced.status = "unknown";
+                   traced.error = unknown.message;
+                 },
                  [&](const auto&) { traced.status = "ok"; },
              },
              response);
   recorder_.record(ctx, std::move(traced));
+}
+
+void trace_range(event::ClientRequest& request, const kv::KeyRange& range) {
+  request.key = range.from;
+  if (!kv::is_one_key(range)) {
+    request.range_end = range.to.value_or(std::string(1, '\0'));
+  }
 }
 
 event::EntrySummary summarize_entry(const Entry& entry) {

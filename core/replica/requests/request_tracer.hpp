@@ -17,7 +17,7 @@ class RequestTracer {
 
   // Records an event::ClientRequest for a newly arrived request, as the cause of the later events
   // of this step.
-  void trace_request(event::Context& ctx, const PendingRequest& request);
+  void trace_request(event::Context& ctx, const PendingRequest& request, event::Client&& client);
 
   // Records an event::ClientResponse with the status and latency of the response to `request`.
   void trace_response(event::Context& ctx,
@@ -36,6 +36,9 @@ class RequestTracer {
  private:
   event::Recorder& recorder_;
 };
+
+// Sets the fields `key` and `range_end` of `request` to `range`.
+void trace_range(event::ClientRequest& request, const kv::KeyRange& range);
 
 // Decodes `entry` and describes it for the event stream: its position, its kind of operation and,
 // for a put or delete, the first key and up to 128 bytes of the value. The operation is

@@ -24,8 +24,12 @@ bool stops_process(const ActiveFault& fault, const std::string& node) {
 }
 
 // `graftd chaos` names the rules of a fault with several peers ID, ID.2, ID.3 and so on. A fault on
-// all links of a node is complete, even if another node has one with the same ID.
+// all links of a node is complete, even if another node has one with the same ID. A fault toward
+// clients has one ID on all nodes.
 std::string injection_id(const ActiveFault& fault) {
+  if (fault.kind == "clients") {
+    return fault.id;
+  }
   return fault.peer.empty() ? fault.id + " " + fault.node : fault.id.substr(0, fault.id.find('.'));
 }
 
@@ -112,8 +116,10 @@ void FaultTracker::add_to_injection(const ActiveFault& fault, const timeline::Ma
     injection = std::prev(injections_.end());
   } else {
     injection->begin.at_us = std::min(injection->begin.at_us, mark.at_us);
-    injection->description =
-        fault.cuts_link ? "a network partition" : fault.kind + " on several links";
+    if (!fault.peer.empty()) {
+      injection->description =
+          fault.cuts_link ? "a network partition" : fault.kind + " on several links";
+    }
   }
   if (!fault.node.empty()) {
     injection->members.insert(fault.node);

@@ -1,6 +1,7 @@
 #include "viz/server/ingest/event_description.hpp"
 
 #include "core/text/json_writer.hpp"
+#include "core/text/list_text.hpp"
 #include "core/time/duration.hpp"
 #include "viz/event.hpp"
 #include "viz/json_value.hpp"
@@ -227,25 +228,94 @@ std::string describe_config_change(const Details& details, const StoredEvent&) {
       array_size(details, "learners") > 0 ? ", learners " + format_names(details, "learners") : "");
 }
 
+// Lease IDs are hexadecimal wherever users read or type them.
+std::string format_lease(const json::value* id) {
+  return fmt::format("lease {:016x}", net::get_uint(id).value_or(0));
+}
+
+// Returns the first keys that a transaction has changed, such as "a, b and 3 more keys".
+std::string format_changed_keys(const Details& details) {
+  constexpr std::size_t named_max = 3;
+  std::vector<std::string> names;
+  if (const json::array* keys = find_array(details, "keys")) {
+    for (const json::value& key : *keys) {
+      if (key.is_object() && names.size() < named_max) {
+        names.push_back(format_field(key.get_object(), "key"));
+      }
+    }
+  }
+  const std::uint64_t changed = get_uint(details, "changed").value_or(0);
+  if (names.empty()) {
+    return changed == 0 ? "no key" : format_count(changed, "key", "keys");
+  }
+  if (changed > names.size()) {
+    names.push_back(format_count(changed - names.size(), "more key", "more keys"));
+  }
+  return list_text(names);
+}
+
 std::string describe_txn_apply(const Details& details, const StoredEvent&) {
-  return fmt::format(
-      "applies transaction {}: comparisons {}, {} at revision {}",
-      format_field(details, "index"),
-      get_bool(details, "succeeded") ? "succeeded" : "failed",
-      format_count(get_uint(details, "changed").value_or(0), "key changed", "keys changed"),
-      format_field(details, "rev"));
+  if (array_size(details, "revoked_leases") > 0) {
+    std::string_view ending = "ended";  // The events of 0.3.0 do not say how.
+    if (has_field(details, "expired")) {
+      ending = get_bool(details, "expired") ? "expired" : "was revoked";
+    }
+    return fmt::format("sees that {} {}, and deleted {} at revision {}",
+                       format_lease(&find_array(details, "revoked_leases")->front()),
+                       ending,
+                       format_changed_keys(details),
+                       format_field(details, "rev"));
+  }
+  if (const json::array* granted = find_array(details, "granted");
+      granted != nullptr && !granted->empty() && granted->front().is_object() &&
+      get_uint(details, "changed") == 0U) {
+    const Details& lease = granted->front().get_object();
+    return fmt::format("grants {}{}",
+                       format_lease(find_field(lease, "lease")),
+                       format_elapsed(" with a TTL of ", lease, "ttl_us"));
+  }
+  return fmt::format("applies transaction {}: comparisons {}, {} changed at revision {}",
+                     format_field(details, "index"),
+                     get_bool(details, "succeeded") ? "succeeded" : "failed",
+                     format_changed_keys(details),
+                     format_field(details, "rev"));
+}
+
+// Returns the key, range or lease of a request, with a space before it.
+std::string format_subject(const Details& details) {
+  const std::string_view end = get_string(details, "range_end");
+  if (end == std::string_view("\0", 1)) {
+    return get_string(details, "key") <= end ? " all keys"
+                                             : " the keys from " + format_field(details, "key");
+  }
+  if (!end.empty()) {
+    return fmt::format(" the keys from {} to {}",
+                       format_field(details, "key"),
+                       format_field(details, "range_end"));
+  }
+  if (has_field(details, "lease")) {
+    return " " + format_lease(find_field(details, "lease"));
+  }
+  return format_optional(" ", details, "key") + format_optional(" = ", details, "val");
 }
 
 std::string describe_client_request(const Details& details, const StoredEvent&) {
-  return fmt::format("receives request: {}{}{}",
+  return fmt::format("receives request: {}{}{}{}{}",
                      format_field(details, "kind"),
-                     format_optional(" ", details, "key"),
-                     format_optional(" = ", details, "val"));
+                     format_subject(details),
+                     format_optional(" at revision ", details, "rev"),
+                     get_string(details, "consistency") == "local" ? " (serializable)" : "",
+                     format_optional(", from ", details, "client"));
 }
 
 std::string describe_client_response(const Details& details, const StoredEvent&) {
-  return fmt::format(
-      "responds {}{}", format_field(details, "status"), format_elapsed(" in ", details, "us"));
+  const std::string_view error = get_string(details, "error");
+  return fmt::format("responds {}{}{}{}{}",
+                     format_field(details, "status"),
+                     format_elapsed(" in ", details, "us"),
+                     format_optional(", at revision ", details, "rev"),
+                     error.empty() ? "" : ": ",
+                     error);
 }
 
 std::string describe_generic(const Details&, const StoredEvent& event) {
@@ -390,6 +460,10 @@ constexpr std::array describers = {
     Describer{"fault.end",
               [](const Details& details, const StoredEvent& event) {
                 return "fault ends: " + describe_fault(details, event.node);
+              }},
+    Describer{"fault.hit",
+              [](const Details& details, const StoredEvent&) {
+                return fmt::format("injects a fault: {}", get_string(details, "text"));
               }},
     Describer{"log",
               [](const Details& details, const StoredEvent&) {

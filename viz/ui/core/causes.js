@@ -10,7 +10,7 @@ const CHAIN_MAX = 64;
 const EFFECTS_MAX = 50;
 const EFFECTS_SEARCH_MAX = 4000;
 const HEARTBEATS_MAX = 8192;
-const PROBE_KINDS = ["status", "members"];
+const PROBE_KINDS = ["status", "members", "poll"];
 /** The key that /readyz reads (net/rest/probes.cpp). */
 const PROBE_KEY = "graftd-health-probe";
 

@@ -75,6 +75,7 @@ const KINDS = parseTable(`
   op.return client person client
   fault.begin fault bolt fault
   fault.end fault bolt fault
+  fault.hit fault bolt fault
   check.violation violation cross fault
   check.unknown unknown warn role
   fold folded torn fault
@@ -160,6 +161,7 @@ export function notableFlags({ type, d = {} }) {
       return d["pre"] === true ? 0 : NOTABLE;
     case "commit":
       return d["by"] === "quorum" ? NOTABLE : 0;
+    case "fault.hit":
     case "log.truncate":
     case "client.req":
     case "client.resp":
