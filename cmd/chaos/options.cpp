@@ -228,7 +228,7 @@ void declare_effect_flags(FlagDeclarer& declarer, Options& options) {
   declarer.option("delay", "TIME", options.delay, "delay of the packets that are not reordered");
   declarer.option("gap", "N", options.gap, "reorder every Nth packet");
   declarer.option("limit", "N", options.limit, "queue limit in packets; the excess is dropped");
-  declarer.option("seed", "N", options.seed, "random seed (tc requires iproute2 6.6)");
+  declarer.option("seed", "N", options.seed, "random seed (a kernel fault requires iproute2 6.6)");
   declarer.option(
       "rpc", "any|append|vote", options.rpc, "RPCs to affect in a node: any, append or vote");
   declarer.option("mode",

@@ -71,7 +71,7 @@ int run_until_stopped(Demo& demo, const Signals& signals, std::ostream& err) {
 // The flags of the rounds, as typed.
 struct RoundFlags {
   std::optional<std::string> faults;
-  std::optional<std::uint64_t> seed;
+  std::optional<std::int64_t> seed;
 };
 
 void check_operands(const RoundFlags& flags, const cli::Invocation& invocation) {
@@ -118,7 +118,9 @@ int run_demo(Options options, const RoundFlags& flags, const cli::Invocation& in
   const Program program{invocation, signals, cli::inheritable_fds()};
   logging::initialize("demo", logging::Level::warn);
   if (!rounds.empty()) {
-    return run_rounds(options, program, rounds, flags.seed.value_or(chaos::random_seed()));
+    const std::uint64_t seed =
+        flags.seed ? static_cast<std::uint64_t>(*flags.seed) : chaos::random_seed();
+    return run_rounds(options, program, rounds, seed);
   }
   const std::expected<ReadyDemo, int> ready = start_demo(options, signals);
   if (!ready) {
@@ -169,7 +171,8 @@ void add_demo_command(cli::Command& graftd) {
               [](std::string_view /*flag*/, const std::string& name) { return name; })
       .placeholder("lose|late|watch|lease|stale")
       .make_value_optional();
-  command.option("seed", flags.seed, "repeat the choices of an earlier run with -faults")
+  command
+      .option("seed", flags.seed, "repeat the choices of an earlier run with -faults", 0, INT64_MAX)
       .placeholder("N");
   std::string& address = command.make_state<std::string>();
   command

@@ -19,6 +19,9 @@
 //  * A lease never ends before its TTL has passed since its last confirmed keep-alive.
 //  * A watch ends only like one whose connection is lost, or whose history is compacted.
 //
+// There is one deviation. The keep-alives of other leases overtake a held one on the same stream,
+// where etcd answers in order. Client libraries match these responses by the lease's ID.
+//
 // This module decides, and has no I/O, clock or thread:
 //
 //   client_faults.hpp  the kinds of fault, and the faults that are injected into one node

@@ -67,8 +67,7 @@ void RoundHistory::add_request(const StoredEvent& event, const json::object& det
       is_chance = (kind == "put" || kind == "txn") && !key.empty() && !is_read;
       break;
     case RoundKind::watch:
-      is_chance = kind == "watch";
-      break;
+      break;  // Every new watch is a hit.
     case RoundKind::lease:
       is_chance = kind == "keepalive";
       break;
@@ -199,7 +198,7 @@ RoundEffects RoundHistory::effects(std::int64_t ended_us) const {
     case RoundKind::watch:
       if (count_hits(hits_, "waited") == std::ssize(hits_)) {
         effects.why_not_exercised = why_no_chance(
-            chances_ == 0 ? "watched nothing"
+            hits_.empty() ? "opened no watch"
                           : "got too few events; each node lets up to three pass at first");
       }
       break;

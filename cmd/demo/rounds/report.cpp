@@ -14,11 +14,13 @@ namespace {
 constexpr std::string_view margin = "       ";  // As wide as the column of names.
 constexpr std::size_t line_width = 100;
 
-constexpr std::string_view first_error_note =
-    "The program failed after a single timeout, so it may not expect any. etcd gives this error "
-    "whenever a leader fails during a write, and client libraries pass it on to you. If the write "
-    "belongs to your product, handle the error as the rule says. If it only prepares the test, "
-    "make it with `graftd client put` or graftd's HTTP API, which have no faults.";
+constexpr std::string_view timeout_note =
+    "If the program simply stopped at \"request timed out\": etcd gives this error whenever a "
+    "leader "
+    "fails during a write, and client libraries pass it on, so your product must handle it. A "
+    "write "
+    "that only prepares a test can use `graftd client put` or graftd's HTTP API, which have no "
+    "faults.";
 
 constexpr std::string_view compaction_note =
     "After a compaction, a read of an older revision fails with \"required revision has been "
@@ -72,25 +74,25 @@ std::string format_all_hits(const RoundResult& result) {
 }
 
 std::string_view choose_note(const RoundResult& result) {
-  const auto count = [&](std::string_view effect) {
-    return std::ranges::count(result.effects.hits, effect, &Hit::effect);
-  };
-  const RoundKind kind = result.round->kind;
-  if (kind == RoundKind::stale) {
-    return lag_note;
+  switch (result.round->kind) {
+    case RoundKind::lose:
+    case RoundKind::late:
+      return result.was_interrupted ? "" : timeout_note;
+    case RoundKind::watch:
+      return std::ranges::contains(result.effects.hits, "compacted", &Hit::effect) ? compaction_note
+                                                                                   : "";
+    case RoundKind::lease:
+      break;
+    case RoundKind::stale:
+      return lag_note;
   }
-  if (kind == RoundKind::watch && count("compacted") > 0) {
-    return compaction_note;
-  }
-  const bool has_one_timeout = (kind == RoundKind::lose && count("lost") == 1) ||
-                               (kind == RoundKind::late && count("held") == 1);
-  return has_one_timeout && !result.was_interrupted ? first_error_note : "";
+  return "";
 }
 
 std::string explain(const RoundResult& result) {
   std::string text = "\n";
   const bool has_hits = !result.effects.hits.empty();
-  if (has_hits || result.effects.why_not_exercised.empty()) {
+  if (has_hits || result.round->kind == RoundKind::stale) {
     text += paragraph(fmt::format("The rule: {}", result.round->rule));
     text += has_hits ? format_all_hits(result) + "\n" : "";
     if (const std::string_view note = choose_note(result); !note.empty()) {

@@ -150,15 +150,23 @@ int run_rounds(const Options& options,
     return *exit_code;
   }
   std::vector<RoundResult> results;
+  const auto print_report = [&] {
+    program.invocation.streams.err << fmt::format("=== Results (seed {})\n", seed)
+                                   << format_report(results) << std::flush;
+  };
   std::optional<int> stop_signal;
-  for (const Round* round : rounds) {
-    stop_signal = run_round(options, program, *round, seed, results);
-    if (stop_signal) {
-      break;
+  try {
+    for (const Round* round : rounds) {
+      stop_signal = run_round(options, program, *round, seed, results);
+      if (stop_signal) {
+        break;
+      }
     }
+  } catch (const std::runtime_error&) {
+    print_report();  // A cluster that does not start must not hide the bugs that were found.
+    throw;
   }
-  program.invocation.streams.err << fmt::format("=== Results (seed {})\n", seed)
-                                 << format_report(results) << std::flush;
+  print_report();
   if (stop_signal) {
     return cli::signal_exit_base + *stop_signal;
   }

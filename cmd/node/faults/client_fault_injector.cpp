@@ -17,13 +17,24 @@ namespace {
 using faults::ActiveClientFault;
 using faults::ClientFaultKind;
 
+constexpr std::size_t held_keep_alives_max = 10'000;
+// A TTL can be centuries, which would overflow the timer.
+constexpr Duration timer_delay_max = std::chrono::hours(1);
+
 // etcd's API turns this into "request timed out".
 replica::ClientResponse injected_timeout() {
   return {.body = kv::UnknownOutcome{"an injected fault hides the outcome"}};
 }
 
-bool branch_writes(const std::vector<kv::Operation>& branch) {
-  return !kv::is_read_only({.comparisons = {}, .then_ops = branch, .else_ops = {}});
+bool has_changed_keys(const kv::TxnResult& txn) {
+  return std::ranges::any_of(txn.results, [](const kv::OperationResult& result) {
+    if (const auto* deletion = std::get_if<kv::DeleteResult>(&result)) {
+      return deletion->deleted > 0;
+    }
+    const auto* nested = std::get_if<kv::NestedTxnResult>(&result);
+    return nested != nullptr ? has_changed_keys(nested->result.front())
+                             : std::holds_alternative<std::monostate>(result);
+  });
 }
 
 }  // namespace
@@ -99,7 +110,7 @@ void ClientFaultInjector::start_request(kv::Request&& request,
       return done(injected_timeout());
     }
     if (faults_.find(ClientFaultKind::lose) != nullptr) {
-      done = losing_sink(describe_write(written), request, std::move(done));
+      done = losing_sink(describe_write(written), std::move(done));
     }
   }
   callbacks_.start_request(std::move(request), deadline, std::move(origin), std::move(done));
@@ -128,36 +139,31 @@ void ClientFaultInjector::hold_write(ActiveClientFault& fault,
        });
 }
 
-// Only a write that took effect is a chance. A program that polls with a failing transaction would
-// otherwise use up the faults.
+// Only a write that changed a key is a chance. A program that polls with a failing transaction
+// would otherwise use up the faults.
 service::ResponseSink ClientFaultInjector::losing_sink(std::string write,
-                                                       const kv::Request& request,
                                                        service::ResponseSink done) {
-  const auto* txn = std::get_if<kv::TxnRequest>(&request);
-  return [this,
-          write = std::move(write),
-          then_writes = txn != nullptr && branch_writes(txn->txn.then_ops),
-          else_writes = txn != nullptr && branch_writes(txn->txn.else_ops),
-          done = std::move(done)](replica::ClientResponse&& result) {
-    std::optional<Revision> written_at;
-    if (const auto* applied = std::get_if<kv::AppliedResponse>(&result.body)) {
-      written_at = applied->revision;
-    } else if (const auto* ran = std::get_if<kv::TxnResponse>(&result.body);
-               ran != nullptr && (ran->result.succeeded ? then_writes : else_writes)) {
-      written_at = ran->revision;
-    }
-    ActiveClientFault* fault = faults_.find(ClientFaultKind::lose);
-    if (!written_at || fault == nullptr || !fault->schedule.take_chance()) {
-      return done(std::move(result));
-    }
-    callbacks_.emit(event::FaultHit{
-        fault->id,
-        "lost",
-        fmt::format("a {} was applied at revision {}, but the client got \"request timed out\"",
-                    write,
-                    written_at->value)});
-    done(injected_timeout());
-  };
+  return
+      [this, write = std::move(write), done = std::move(done)](replica::ClientResponse&& result) {
+        std::optional<Revision> written_at;
+        if (const auto* applied = std::get_if<kv::AppliedResponse>(&result.body)) {
+          written_at = applied->revision;
+        } else if (const auto* ran = std::get_if<kv::TxnResponse>(&result.body);
+                   ran != nullptr && has_changed_keys(ran->result)) {
+          written_at = ran->revision;
+        }
+        ActiveClientFault* fault = faults_.find(ClientFaultKind::lose);
+        if (!written_at || fault == nullptr || !fault->schedule.take_chance()) {
+          return done(std::move(result));
+        }
+        callbacks_.emit(event::FaultHit{
+            fault->id,
+            "lost",
+            fmt::format("a {} was applied at revision {}, but the client got \"request timed out\"",
+                        write,
+                        written_at->value)});
+        done(injected_timeout());
+      };
 }
 
 // ---- Streams ----
@@ -283,11 +289,17 @@ Instant ClientFaultInjector::advance_lease_hold(Instant now) {
   const faults::LeaseHold held = *fault->schedule.lease_hold();
   const kv::Lease* lease = callbacks_.store().leases().find(held.lease.id);
   const bool is_alive = lease != nullptr && lease->grant_index == held.lease.grant_index;
-  if (is_alive && now < held.gives_up_at) {
-    return held.gives_up_at;
+  const bool is_full = keep_alives_.size() >= held_keep_alives_max;
+  if (is_alive && !is_full && now < held.gives_up_at) {
+    return std::min<Instant>(held.gives_up_at, now + timer_delay_max);
   }
   fault->schedule.end_lease_hold();
-  release_keep_alives(is_alive ? "the lease is renewed through another node" : "");
+  if (!is_alive) {
+    release_keep_alives("");
+  } else {
+    release_keep_alives(is_full ? "too many of them wait"
+                                : "the lease is renewed through another node");
+  }
   return Instant::max();
 }
 

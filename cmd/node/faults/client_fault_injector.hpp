@@ -67,9 +67,7 @@ class ClientFaultInjector {
                   kv::Request&& request,
                   auth::RequestOrigin&& origin);
   // Returns a sink that passes the response to `done`, unless the fault `lose` fires.
-  service::ResponseSink losing_sink(std::string write,
-                                    const kv::Request& request,
-                                    service::ResponseSink done);
+  service::ResponseSink losing_sink(std::string write, service::ResponseSink done);
   void hold_watch(const etcd::NewWatch& watch, etcd::VerdictCallback done);
   void start_watch(const etcd::NewWatch& watch, Revision held_at, etcd::VerdictCallback done);
   etcd::Verdict judge_event(const etcd::StreamEvent& event);

@@ -22,10 +22,11 @@ struct ChaosFixture {
     request.method = method;
     request.path = path;
     request.body = std::move(body);
-    return handle_chaos(request, faults, now);
+    return handle_chaos(request, faults, clients, now);
   }
 
   peers::LinkFaults faults;
+  graftd::faults::ClientFaults clients{{"node0"}};
   Instant now = start;
 };
 
@@ -143,6 +144,32 @@ TEST_CASE("is_chaos_path matches only /chaos and the paths below it") {
   CHECK(is_chaos_path("/chaos/others"));
   CHECK_FALSE(is_chaos_path("/chaotic"));
   CHECK_FALSE(is_chaos_path("/key/chaos/"));
+}
+
+TEST_CASE_FIXTURE(ChaosFixture, "a fault toward clients is added, listed and removed") {
+  const std::string listed =
+      R"({"id":"a","fault":"late","seed":7,"ttl_ns":2000000000,"counts":{"seen":0,"hit":0}})";
+  const std::string body = R"({"fault":"late","seed":7,"ttl_ns":2e9})";
+  CHECK(call("PUT", "/chaos/clients/a", body).body.contains(listed));
+  CHECK(call("GET", "/chaos").body.contains(R"("client_faults":[)" + listed));
+  CHECK(call("DELETE", "/chaos/links/a").status == 404);
+  CHECK(call("DELETE", "/chaos/clients/a").status == 200);
+  CHECK(call("DELETE", "/chaos/clients/a").status == 404);
+  call("PUT", "/chaos/clients/a", body);
+  CHECK(call("DELETE", "/chaos").body.contains(R"("removed":1)"));
+  CHECK(clients.all().empty());
+}
+
+TEST_CASE_FIXTURE(ChaosFixture, "an invalid fault toward clients is refused") {
+  for (const char* body : {"",
+                           "{}",
+                           R"({"fault":"stale"})",
+                           R"({"fault":"lose","rate":0.1})",
+                           R"({"fault":"lose","seed":-1})",
+                           R"({"fault":"lose","ttl_ns":0})"}) {
+    CHECK(call("PUT", "/chaos/clients/a", body).status == 400);
+  }
+  CHECK(clients.all().empty());
 }
 
 }  // namespace graftd::rest

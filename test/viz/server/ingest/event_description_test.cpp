@@ -65,6 +65,32 @@ TEST_CASE("snapshot events are described, and durations have a human-readable pr
         "n1 responds ok in 12 s");
 }
 
+TEST_CASE("a request is described with its keys, its client and its outcome") {
+  CHECK(description_of(
+            "n1",
+            "client.req",
+            R"("kind":"watch","key":"a/","range_end":"a0","rev":2,"client":"10.0.0.7:5")") ==
+        "n1 receives request: watch the keys from a/ to a0 at revision 2, from 10.0.0.7:5");
+  CHECK(description_of("n1", "client.req", R"("kind":"list","key":"a","consistency":"local")") ==
+        "n1 receives request: list a (serializable)");
+  CHECK(
+      description_of("n1", "client.req", R"("kind":"list","key":"\u0000","range_end":"\u0000")") ==
+      "n1 receives request: list all keys");
+  CHECK(description_of("n1", "client.resp", R"("status":"refused","us":40,"error":"compacted")") ==
+        "n1 responds refused in 40 us: compacted");
+}
+
+TEST_CASE("the end of a lease is described with its cause and its keys") {
+  const std::string ending = R"("index":43,"rev":4,"revoked_leases":[255],"keys":[{"key":"lock"}])";
+  CHECK(description_of("n1", "txn.apply", ending + R"(,"changed":1,"expired":true)") ==
+        "n1 sees that lease 00000000000000ff expired, and deleted lock at revision 4");
+  CHECK(description_of("n1", "txn.apply", ending + R"(,"changed":3,"expired":false)") ==
+        "n1 sees that lease 00000000000000ff was revoked, and deleted lock and 2 more keys at "
+        "revision 4");
+  CHECK(description_of("n1", "txn.apply", ending + R"(,"changed":1)") ==
+        "n1 sees that lease 00000000000000ff ended, and deleted lock at revision 4");
+}
+
 TEST_CASE("AppendEntries and its replies are described by their content, not their kind") {
   CHECK(description_of(
             "n1", "msg.send", R"("to":"n2","kind":"AppendEntries","n":1,"prev_index":9)") ==
