@@ -14,12 +14,13 @@ import signal
 import socket
 import socketserver
 import subprocess
+import sys
 import threading
 
 import pytest
 
 from system.docs.pages import Page
-from harness import REPOSITORY, Cluster, wait_until
+from harness import REPOSITORY, Cluster, graftd, wait_until
 
 EXAMPLES = pathlib.Path(REPOSITORY, "docs", "examples")
 TIMEOUT_S = 30
@@ -46,7 +47,10 @@ def cluster():
 
 
 class Example:
-    """A running example, with stdout and stderr merged. As a context manager, it kills the program on exit."""
+    """A running example, with stdout and stderr merged. As a context manager, it kills the program on exit.
+
+    If `port` is None, the program must find the cluster in ETCDCTL_ENDPOINTS.
+    """
 
     def __init__(self, language, name, port, *arguments):
         command, suffix, _ = LANGUAGES[language]
@@ -54,7 +58,7 @@ class Example:
         self.process = subprocess.Popen(
             [*command, EXAMPLES / self.name, *arguments], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT, text=True, start_new_session=True,
-            env={**os.environ, "ENDPOINT": f"127.0.0.1:{port}"})
+            env={**os.environ, "ENDPOINT": f"127.0.0.1:{port}" if port else ""})
         self.output = []
         self.unread = queue.Queue()
         threading.Thread(target=self.collect_output, daemon=True).start()
@@ -247,6 +251,22 @@ def test_election_stops_a_partitioned_leader(language, cluster):
         cut.set()
         second.expect("leading", skipping="waiting")
         first.expect_exit(1)
+
+
+@pytest.mark.parametrize("language", ["python", "node"], indirect=True)
+@pytest.mark.parametrize("name, rounds", [
+    ("config", ["watch"]), ("lock", ["lose", "late"]), ("election", ["lose", "late", "lease"])])
+def test_example_passes_every_round_of_faults(language, name, rounds, tmp_path):
+    """No round may fail, and the example must meet the faults of `rounds`."""
+    driver = [sys.executable, "-m", "system.compat.examples_driver", language, name]
+    demo = subprocess.run(
+        [graftd(), "demo", "-faults", "-seed", "1", "--", *driver], cwd=pathlib.Path(REPOSITORY, "test"),
+        env={**os.environ, "TMPDIR": str(tmp_path)}, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+        stderr=subprocess.STDOUT, text=True, check=False, timeout=300)
+    print(demo.stdout)
+    assert demo.returncode == 0
+    for exercised in rounds:
+        assert re.search(rf"^ *{exercised} +passed", demo.stdout, re.MULTILINE), f"{exercised} was not exercised"
 
 
 def test_the_guide_shows_the_code_of_the_examples():
