@@ -51,7 +51,7 @@ const ActiveClientFault& ClientFaults::put(const std::string& id,
       .params = {{"fault", std::string(words.name)},
                  {"text", fmt::format("for etcd clients, {}", words.description)},
                  {"seed", std::to_string(fault.seed)}}};
-  ActiveClientFault active{id, fault, std::nullopt, Schedule(fault.seed ^ salt_)};
+  ActiveClientFault active{id, fault, std::nullopt, Schedule(fault.seed, salt_)};
   if (fault.ttl) {
     active.expires_at = now + *fault.ttl;
     begin.params.emplace_back("ttl_us", std::to_string(fault.ttl->count()));

@@ -72,6 +72,7 @@ struct ActiveClientFault {
   ClientFault fault;
   std::optional<Instant> expires_at;
   Schedule schedule;
+  std::optional<Revision> began_at{};  // Set by whoever applies the fault.
 };
 
 // The faults toward clients that are injected into one node, at most one of each kind.

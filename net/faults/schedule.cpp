@@ -10,12 +10,16 @@ constexpr int ttls_per_hold = 3;
 
 }  // namespace
 
-Schedule::Schedule(std::uint64_t seed)
-    : gaps_(seed), details_(gaps_.next()), next_hit_(1 + gaps_.below(first_chances)) {}
+Schedule::Schedule(std::uint64_t seed, std::uint64_t salt)
+    : gaps_(seed ^ salt),
+      details_(gaps_.next()),
+      next_hit_(1 + gaps_.below(first_chances)),
+      first_cluster_write_(1 + Random(seed).below(first_chances)) {}
 
-bool Schedule::take_chance() {
+bool Schedule::take_chance(std::uint64_t cluster_write) {
   ++chances_;
-  if (chances_ < next_hit_) {
+  const bool is_first_in_cluster = hits_ == 0 && cluster_write == first_cluster_write_;
+  if (chances_ < next_hit_ && !is_first_in_cluster) {
     return false;
   }
   ++hits_;

@@ -33,10 +33,13 @@ struct LeaseHold {
 // The same seed and the same calls give the same decisions.
 class Schedule {
  public:
-  explicit Schedule(std::uint64_t seed);
+  // Nodes pass the same `seed`, and each its own `salt`.
+  explicit Schedule(std::uint64_t seed, std::uint64_t salt = 0);
 
-  // Counts a chance, and returns true if the fault fires at it.
-  bool take_chance();
+  // Counts a chance, and returns true if the fault fires at it. For a write, `cluster_write` is its
+  // number, from 1, among the writes to all nodes since the fault began. One of the first four is
+  // hit on whichever node it arrives, because a short test may give each node only a few.
+  bool take_chance(std::uint64_t cluster_write = 0);
 
   // Returns for how many other writes a late write waits: 1 to 4.
   std::uint64_t draw_late_writes();
@@ -63,6 +66,7 @@ class Schedule {
   std::uint64_t chances_ = 0;
   std::uint64_t hits_ = 0;
   std::uint64_t next_hit_;  // The number of the chance at which the fault fires next, from 1.
+  std::uint64_t first_cluster_write_;
   std::optional<LeaseHold> lease_hold_;
 };
 

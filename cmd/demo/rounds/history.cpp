@@ -178,8 +178,7 @@ RoundEffects RoundHistory::lease_effects(std::int64_t ended_us) const {
     effects.why_not_exercised = "the program renewed each held lease through another node";
   } else {
     effects.why_not_exercised = why_no_chance(
-        chances_ == 0 ? "renewed no lease"
-                      : "sent too few keep-alives; each node lets up to three pass at first");
+        chances_ == 0 ? "renewed no lease" : "sent too few keep-alives; let it run for three TTLs");
   }
   return effects;
 }
@@ -192,14 +191,14 @@ RoundEffects RoundHistory::effects(std::int64_t ended_us) const {
       if (hits_.empty()) {
         effects.why_not_exercised = why_no_chance(
             chances_ == 0 ? "wrote no key through etcd's API"
-                          : "wrote too little; each node lets up to three writes pass at first");
+                          : "changed too few keys; make at least four writes to one node");
       }
       break;
     case RoundKind::watch:
       if (count_hits(hits_, "waited") == std::ssize(hits_)) {
-        effects.why_not_exercised = why_no_chance(
-            hits_.empty() ? "opened no watch"
-                          : "got too few events; each node lets up to three pass at first");
+        effects.why_not_exercised =
+            why_no_chance(hits_.empty() ? "opened no watch"
+                                        : "got too few events; let a watch report at least four");
       }
       break;
     case RoundKind::lease:

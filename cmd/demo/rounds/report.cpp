@@ -17,15 +17,16 @@ constexpr std::size_t line_width = 100;
 constexpr std::string_view timeout_note =
     "If the program simply stopped at \"request timed out\": etcd gives this error whenever a "
     "leader "
-    "fails during a write, and client libraries pass it on, so your product must handle it. A "
-    "write "
-    "that only prepares a test can use `graftd client put` or graftd's HTTP API, which have no "
-    "faults.";
+    "fails during a write, so your product must handle it. Most client libraries pass it on, and "
+    "some "
+    "repeat the write unasked. Repeat a Lock or a Campaign with the same lease. A write that only "
+    "prepares a test can use `graftd client put` or graftd's HTTP API, which have no faults.";
 
 constexpr std::string_view compaction_note =
-    "After a compaction, a read of an older revision fails with \"required revision has been "
-    "compacted\". Compaction is a policy, which etcd has only if it is configured, as under "
-    "Kubernetes. If such a read failed here and your cluster never compacts, that is no bug.";
+    "The compaction also makes a read of an older revision fail, with \"required revision has been "
+    "compacted\". If that is the only error, it depends on your policy whether it is a bug, "
+    "because "
+    "etcd compacts only if it is told to, as it is under Kubernetes.";
 
 constexpr std::string_view no_fault_note =
     "No fault had disturbed the program, and it passed without faults. It may be flaky, or depend "
@@ -108,11 +109,20 @@ std::string explain(const RoundResult& result) {
   return text + "\n";
 }
 
+// A round with few faults says little, so the user should see their number.
+std::string count_faults(const std::vector<Hit>& hits) {
+  const auto count = std::ranges::count_if(hits, [](const Hit& hit) {
+    return hit.effect != "released" && hit.effect != "waited" && hit.effect != "expired" &&
+           hit.effect != "revoked";
+  });
+  return count == 0 ? "" : fmt::format(" ({} fault{})", count, count == 1 ? "" : "s");
+}
+
 std::string format_result(const RoundResult& result) {
   const std::string name = fmt::format("{:{}}", result.round->name, margin.size());
   switch (result.outcome()) {
     case RoundOutcome::passed:
-      return name + "passed\n";
+      return name + "passed" + count_faults(result.effects.hits) + "\n";
     case RoundOutcome::not_exercised:
       return fmt::format("{}not exercised: {}\n", name, result.effects.why_not_exercised);
     case RoundOutcome::failed:
@@ -144,6 +154,9 @@ std::string format_report(const std::vector<RoundResult>& results) {
   std::string text;
   for (const RoundResult& result : results) {
     text += format_result(result);
+  }
+  if (has_outcome(results, RoundOutcome::failed)) {
+    text += "A repeated round can hit other requests, so check a cure more than once.\n";
   }
   if (!results.empty() && std::ranges::all_of(results, [](const RoundResult& result) {
         return result.outcome() == RoundOutcome::not_exercised;

@@ -42,9 +42,9 @@ inline constexpr auto all_rounds = std::to_array<Round>({
      "if the watch is canceled."},
     {RoundKind::lease,
      "lease",
-     "A lease can expire while its owner runs and has seen no error. Rely on it only for one TTL "
-     "after sending the last keep-alive that was confirmed, guard writes with its key, and create "
-     "the lease and its keys again after it has expired."},
+     "A lease can expire while its owner still runs and has seen no error. Trust it only until one "
+     "TTL after you sent the last confirmed keep-alive, let your writes compare a key that has the "
+     "lease, and create the lease and its keys again after it has expired."},
     {RoundKind::stale,
      "stale",
      "A serializable read or a watch can lag behind a write that was already acknowledged. Where a "

@@ -133,7 +133,7 @@ std::optional<int> run_round(Options options,
                      .started_us = started_us,
                      .effects = history.await_effects(demo.nodes().running(), now_us()),
                      .repeat_command = repeat_command(options, program, round, seed)};
-  if (result.outcome() == RoundOutcome::failed) {
+  if (result.exit_code != 0 || result.was_interrupted) {
     result.replay_command = demo.stop_and_keep_evidence().transform(replay_command).value_or("");
   }
   results.push_back(std::move(result));

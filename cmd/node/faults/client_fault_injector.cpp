@@ -26,6 +26,16 @@ replica::ClientResponse injected_timeout() {
   return {.body = kv::UnknownOutcome{"an injected fault hides the outcome"}};
 }
 
+std::string describe_cancellation(const std::string& watch, Revision compacted) {
+  return fmt::format(
+      "{} is canceled, because the history was compacted to revision {}", watch, compacted.value);
+}
+
+bool hits_write(ActiveClientFault& fault, Revision written_at) {
+  const Revision began_at = std::min(fault.began_at.value_or(written_at), written_at);
+  return fault.schedule.take_chance(written_at.value - began_at.value);
+}
+
 bool has_changed_keys(const kv::TxnResult& txn) {
   return std::ranges::any_of(txn.results, [](const kv::OperationResult& result) {
     if (const auto* deletion = std::get_if<kv::DeleteResult>(&result)) {
@@ -72,6 +82,11 @@ void ClientFaultInjector::advance() {
   for (event::Body& change : faults_.take_events()) {
     callbacks_.emit(std::move(change));
   }
+  for (const ClientFaultKind kind : {ClientFaultKind::lose, ClientFaultKind::late}) {
+    if (ActiveClientFault* fault = faults_.find(kind); fault != nullptr && !fault->began_at) {
+      fault->began_at = revision();
+    }
+  }
   gate_.disturbs_watches = faults_.find(ClientFaultKind::watch) != nullptr;
   gate_.disturbs_leases = faults_.find(ClientFaultKind::lease) != nullptr;
   Instant next = std::min(faults_.next_expiry(), advance_lease_hold(now));
@@ -105,7 +120,7 @@ void ClientFaultInjector::start_request(kv::Request&& request,
           : auth::key_access_of(request).write_ranges;
   if (!written.empty()) {
     ActiveClientFault* late = faults_.find(ClientFaultKind::late);
-    if (late != nullptr && late->schedule.take_chance()) {
+    if (late != nullptr && hits_write(*late, revision().next())) {
       hold_write(*late, describe_write(written), std::move(request), std::move(origin));
       return done(injected_timeout());
     }
@@ -153,7 +168,7 @@ service::ResponseSink ClientFaultInjector::losing_sink(std::string write,
           written_at = ran->revision;
         }
         ActiveClientFault* fault = faults_.find(ClientFaultKind::lose);
-        if (!written_at || fault == nullptr || !fault->schedule.take_chance()) {
+        if (!written_at || fault == nullptr || !hits_write(*fault, *written_at)) {
           return done(std::move(result));
         }
         callbacks_.emit(event::FaultHit{
@@ -204,12 +219,7 @@ void ClientFaultInjector::start_watch(const etcd::NewWatch& watch,
                                       : fmt::format("from revision {}", start.value));
   const bool can_cancel = start != Revision{} && start >= now.compacted && start < now.current;
   if (can_cancel && fault->schedule.draw_compaction()) {
-    event::FaultHit hit{
-        fault->id,
-        "compacted",
-        fmt::format("{} is canceled, because the history was compacted to revision {}",
-                    subject,
-                    now.current.value)};
+    const event::FaultHit hit{fault->id, "compacted", describe_cancellation(subject, now.current)};
     return callbacks_.start_request(
         kv::CompactRequest{now.current},
         net::instant_now() + default_request_timeout,
@@ -221,7 +231,10 @@ void ClientFaultInjector::start_watch(const etcd::NewWatch& watch,
           done(etcd::Verdict::proceed);
         });
   }
-  if (now.current == held_at) {
+  if (start != Revision{} && start < now.compacted) {
+    callbacks_.emit(
+        event::FaultHit{fault->id, "compacted", describe_cancellation(subject, now.compacted)});
+  } else if (now.current == held_at) {
     callbacks_.emit(
         event::FaultHit{fault->id,
                         "waited",

@@ -23,7 +23,7 @@ std::string quote_range(const kv::KeyRange& range) {
     return quote_key(range.from);
   }
   if (range == kv::prefix_range(range.from)) {
-    return quote_key(range.from) + "*";
+    return "the prefix " + quote_key(range.from);
   }
   return fmt::format(
       "{} to {}", quote_key(range.from), range.to ? quote_key(*range.to) : "the end");

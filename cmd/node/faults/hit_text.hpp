@@ -10,7 +10,7 @@
 
 namespace graftd::node {
 
-// Returns a key in quotes, a prefix as `"a/"*`, or a range as `"a" to "c"`. Long keys are cut.
+// Returns a key in quotes, or a range as `the prefix "a/"` or `"a" to "c"`. Long keys are cut.
 std::string quote_range(const kv::KeyRange& range);
 
 // Returns a phrase such as `write to "a" and "b"`, for a request that can write `ranges`.

@@ -300,8 +300,10 @@ std::string format_subject(const Details& details) {
 }
 
 std::string describe_client_request(const Details& details, const StoredEvent&) {
+  const bool reads_one_key = get_string(details, "kind") == "list" && has_field(details, "key") &&
+                             !has_field(details, "range_end");
   return fmt::format("receives request: {}{}{}{}{}",
-                     format_field(details, "kind"),
+                     reads_one_key ? "get" : format_field(details, "kind"),
                      format_subject(details),
                      format_optional(" at revision ", details, "rev"),
                      get_string(details, "consistency") == "local" ? " (serializable)" : "",

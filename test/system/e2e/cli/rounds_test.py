@@ -29,7 +29,7 @@ def demo(tmp_path):
 
 
 def verdicts(messages):
-    return dict(re.findall(rf"(?m)^({'|'.join(ROUNDS)}) +(\w.*)$", messages))
+    return dict(re.findall(rf"(?m)^({'|'.join(ROUNDS)}) +(\w.*?)(?: \(\d+ faults?\))?$", messages))
 
 
 def booking(part, twin):
@@ -113,7 +113,7 @@ def test_a_signal_ends_a_hanging_round_with_its_report(tmp_path):
         process.terminate()
         messages = process.communicate(timeout=60)[1]
     assert (process.returncode, verdicts(messages)) == (128 + signal.SIGTERM, {"lose": "interrupted"})
-    assert 'a write to "k" was applied' in messages and not list(tmp_path.iterdir())
+    assert 'a write to "k" was applied' in messages and "See the recording" in messages
 
 
 @pytest.mark.parametrize(("arguments", "message"), [

@@ -113,6 +113,24 @@ def test_a_late_write_overwrites_a_later_one(node):
     wait_until("a write that is applied after a later one", is_overtaken)  # A slow test can miss the 0.7 s.
 
 
+@pytest.mark.parametrize("fault", ["lose", "late"])
+def test_one_of_the_first_four_writes_is_hit_although_they_go_to_different_nodes(fault):
+    with Cluster(3) as cluster:
+        nodes = cluster.start().nodes
+
+        def write(number):
+            call(nodes[number % 3], "kv/range", key=b"k")  # The node learns of the earlier writes.
+            return reply(nodes[number % 3], "kv/put", key=b"k")
+
+        for seed in range(8):
+            before = revision_of(nodes[0], b"k") or 1
+            for node in nodes:
+                revision_of(node, b"k")
+                inject(node, fault, "-seed", str(seed))
+            last = before + first_timeout(write) + 1
+            wait_until("the write that timed out", lambda: revision_of(nodes[0], b"k") == last)
+
+
 def test_lose_spares_writes_that_change_nothing(node):
     inject(node, "lose")
     for _ in range(8):

@@ -72,7 +72,7 @@ TEST_CASE("a request is described with its keys, its client and its outcome") {
             R"("kind":"watch","key":"a/","range_end":"a0","rev":2,"client":"10.0.0.7:5")") ==
         "n1 receives request: watch the keys from a/ to a0 at revision 2, from 10.0.0.7:5");
   CHECK(description_of("n1", "client.req", R"("kind":"list","key":"a","consistency":"local")") ==
-        "n1 receives request: list a (serializable)");
+        "n1 receives request: get a (serializable)");
   CHECK(
       description_of("n1", "client.req", R"("kind":"list","key":"\u0000","range_end":"\u0000")") ==
       "n1 receives request: list all keys");
