@@ -103,7 +103,7 @@ TEST_CASE("an invalid link fault is rejected with a descriptive message") {
 
 TEST_CASE("faults are created, replaced, listed and removed over HTTP") {
   ChaosFixture api;
-  CHECK(api.call("GET", "/chaos").body == "{\"faults\":[]}\n");
+  CHECK(api.call("GET", "/chaos").body == "{\"faults\":[],\"client_faults\":[]}\n");
   CHECK(api.call("PUT", "/chaos/links/a", R"({"peer":"n","cut":true,"ttl_ns":2e9})").status == 200);
   CHECK(api.call("PUT", "/chaos/links/b", R"({"peer":"n","drop":0.5})").status == 200);
   CHECK(api.call("PUT", "/chaos/links/b", R"({"peer":"n","drop":0.6})").status == 200);
