@@ -71,7 +71,9 @@ print_licenses() {
       fi
       printf "$row" "$library" "$library_version" "${license_of[$library]}"
     done < <("$binary" version | tail -n +2)
-    printf "$row" uPlot "$(awk '$1 == "uPlot" { print $2 }' "$notices")" MIT
+    for name in uPlot Preact; do
+      printf "$row" $name "$(awk -v name=$name '$1 == name { print $2 }' "$notices")" MIT
+    done
     printf "$row" 'GNU C++ runtime' - 'GPL-3.0-or-later WITH GCC-exception-3.1'
   }
   echo

@@ -1,0 +1,48 @@
+// The page has at most one dialog, which no view contains, so that no view can hide it.
+
+import { h, useLayoutEffect, useRef } from "./html.js";
+import { page } from "./page.js";
+
+/** @typedef {import("./html.js").Children} Children */
+
+/** @type {{key: number, title: string, draw: () => Children}|null} */
+let current = null;
+let opened = 0;
+
+/**
+ * Opens a modal dialog in place of any other.
+ * @param {string} title
+ * @param {() => Children} draw Returns its contents, whenever the page is drawn.
+ */
+export function openDialog(title, draw) {
+  opened += 1;
+  current = { key: opened, title, draw };
+  page.changed();
+}
+
+export function closeDialog() {
+  current = null;
+  page.changed();
+}
+
+/** @param {{title: string, children?: Children}} props */
+function Dialog({ title, children }) {
+  const ref = useRef(/** @type {HTMLDialogElement|null} */ (null));
+  useLayoutEffect(() => {
+    const dialog = ref.current;
+    dialog?.showModal();
+    return () => dialog?.close(); // This returns the focus to where it was.
+  }, []);
+  const close = h("button", { onClick: closeDialog }, "Close");
+  return h(
+    "dialog",
+    { ref, "aria-label": title, onCancel: closeDialog },
+    h("div", { class: "help-head" }, h("h2", {}, title), close),
+    children,
+  );
+}
+
+/** Draws the open dialog, if any. */
+export function Dialogs() {
+  return current && h(Dialog, { key: current.key, title: current.title }, current.draw());
+}

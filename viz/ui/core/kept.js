@@ -1,0 +1,22 @@
+// Lets a view put its own data into an exported page, which then shows what the live page showed.
+
+/** @type {Map<string, () => unknown>} */
+const sources = new Map();
+
+/**
+ * Registers data for exports. In an exported page, returns what was kept under that name.
+ * @template T
+ * @param {string} name
+ * @param {() => T} read Its result must survive JSON.
+ * @returns {T|undefined}
+ */
+export function keepInExport(name, read) {
+  sources.set(name, read);
+  const kept = globalThis.document?.getElementById("record")?.dataset["kept"];
+  return kept ? JSON.parse(decodeURIComponent(kept))[name] : undefined;
+}
+
+/** Returns the data of all views, for the attribute `data-kept` of an export. */
+export function keptData() {
+  return Object.fromEntries([...sources].map(([name, read]) => [name, read()]));
+}

@@ -1,0 +1,10 @@
+export function Overview() {
+  return null;
+}
+
+/** @type {Record<string, () => void>} */
+export const keyActions = {};
+
+export function help() {
+  return null;
+}
