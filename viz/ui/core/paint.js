@@ -2,6 +2,7 @@
 // matches the display's pixel ratio.
 
 import { el, setAttribute } from "./dom.js";
+import { useLayoutEffect, useRef, useState } from "./html.js";
 
 export const FONT = "13px system-ui, sans-serif";
 const STEPS = [1, 2, 5];
@@ -56,6 +57,29 @@ export function stageZoom() {
 
 /** @typedef {{width: number, height: number}} Size In CSS pixels. */
 
+/**
+ * Returns the size of an element, and renders the component again when that changes.
+ * @param {{current: Element|null}} ref An element that the component always renders.
+ * @returns {Size} Zero in the first render, and while the element is not displayed.
+ */
+export function useSize(ref) {
+  const [size, setSize] = useState({ width: 0, height: 0 });
+  useLayoutEffect(() => {
+    const element = ref.current;
+    if (!element) return undefined;
+    const measure = () => {
+      const { clientWidth: width, clientHeight: height } = element;
+      setSize((old) => (old.width === width && old.height === height ? old : { width, height }));
+    };
+    // Changing the layout within the observer's callback is an error, so it waits for a frame.
+    const resizes = new ResizeObserver(() => requestAnimationFrame(measure));
+    resizes.observe(element);
+    measure();
+    return () => resizes.disconnect();
+  }, [ref]);
+  return size;
+}
+
 /** @type {WeakMap<Element, Size>} */
 const sizes = new WeakMap();
 /** @type {ResizeObserver|undefined} */
@@ -89,6 +113,41 @@ function measure(element) {
 }
 
 // ---- canvas ----
+
+/** @typedef {Size & {zoom: number}} Picture A size in units of which each is `zoom` pixels. */
+
+/**
+ * Returns the ref for a canvas that fills a box of the class "picture". After a render, the canvas
+ * is cleared and painted, unless it is too small.
+ * @param {(context: CanvasRenderingContext2D, picture: Picture) => void} paint
+ * @param {unknown[]} [inputs] If given, the canvas is painted only when one of them, its size or
+ *   the theme has changed.
+ */
+export function useCanvas(paint, inputs) {
+  const ref = useRef(/** @type {HTMLCanvasElement|null} */ (null));
+  const size = useSize(ref);
+  const zoom = stageZoom();
+  const ratio = Math.min(devicePixelRatio || 1, 3) * zoom;
+  const isDark = syncTheme();
+  useLayoutEffect(
+    () => {
+      const [width, height] = [size.width / zoom, size.height / zoom];
+      const context = ref.current?.getContext("2d");
+      if (width < 20 || height < 20 || !context) return;
+      const { canvas } = context;
+      const [columns, rows] = [Math.round(width * ratio), Math.round(height * ratio)];
+      if (canvas.width !== columns) canvas.width = columns;
+      if (canvas.height !== rows) canvas.height = rows;
+      context.setTransform(ratio, 0, 0, ratio, 0, 0);
+      context.clearRect(0, 0, width, height);
+      // Setting the font forces a style recalculation even if the value is unchanged.
+      if (context.font !== FONT) context.font = FONT;
+      paint(context, { width, height, zoom });
+    },
+    inputs && [...inputs, size, zoom, ratio, isDark],
+  );
+  return ref;
+}
 
 /** A canvas that fills its enclosing box. */
 export class CanvasBox {
