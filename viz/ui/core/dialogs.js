@@ -20,6 +20,10 @@ export function openDialog(title, draw) {
   page.changed();
 }
 
+export function isDialogOpen() {
+  return current !== null;
+}
+
 export function closeDialog() {
   current = null;
   page.changed();

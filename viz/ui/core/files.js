@@ -117,7 +117,7 @@ export function openEventLog(store, text, name, now, savedState) {
   store.state = stateOf(
     store.replay.live,
     savedState ?? { counters },
-    store.verdicts.momentAt(Infinity),
+    store.timeline.momentAt(Infinity),
   );
   store.setPhase({ name: "file", since: now, retryAt: 0, why: name });
   const notes = [
@@ -198,11 +198,9 @@ export function toLines(events) {
  * @param {string} style
  * @param {string} script
  * @param {ClusterEvent[]} events
- * @param {string} link The URL fragment to show when the file is opened.
- * @param {unknown} state The cluster state, including the results of the invariant checks.
- * @param {unknown} timeline
+ * @param {string} kept The data of core/kept.js, as JSON.
  */
-export function toStandaloneHtml(index, style, script, events, link, state, timeline) {
+export function toStandaloneHtml(index, style, script, events, kept) {
   const policy =
     "default-src 'none'; script-src 'unsafe-inline'; style-src 'unsafe-inline'; " +
     "img-src data:; base-uri 'none'; form-action 'none'";
@@ -211,7 +209,6 @@ export function toStandaloneHtml(index, style, script, events, link, state, time
 <style>${style}</style>
 ${open}module>${script}${close}
 `;
-  const encode = (/** @type {unknown} */ value) => encodeURIComponent(JSON.stringify(value));
   const data = toLines(events).replaceAll("<", "\\u003c");
   return (
     index
@@ -219,9 +216,7 @@ ${open}module>${script}${close}
       // Anchored at the end, because the script inserted above contains the same closing tags.
       .replace(
         /<.body>\s*<.html>\s*$/,
-        () =>
-          `${open}text id=record data-link="${link}" ` +
-          `data-state="${encode(state)}" data-story="${encode(timeline)}">\n${data}${close}`,
+        () => `${open}text id=record data-kept="${encodeURIComponent(kept)}">\n${data}${close}`,
       )
   );
 }

@@ -1,47 +1,35 @@
 // Chooses what the headline says about the cluster. vizor writes the sentences.
 
-/** @typedef {import("./timeline.js").MemberState} MemberState */
+import { isHalted } from "./roles.js";
+
 /** @typedef {import("./timeline.js").Text} Text */
 /**
  * @typedef {object} Summary The contents of the headline.
- * @property {number} at µs, or 0 for the present.
- * @property {string} level
+ * @property {string} level "ok", "warn", "bad", or "" if there is no verdict.
  * @property {Text[]} title
  * @property {Text} facts
- * @property {string[]} members
- * @property {MemberState[]} states
+ * @property {string} leader Empty if there is none.
  */
 
 /**
- * Returns the cluster at the selected step, at the cursor of the advanced views, or at present.
+ * Returns vizor's verdict on the cluster.
  * @param {import("./timeline.js").Timeline} timeline
- * @returns {Summary|null} Null if nothing is known.
+ * @param {number} at µs, or 0 for the latest verdict.
+ * @returns {Summary|null} Null if vizor knows no cluster.
  */
-export function summaryOf(timeline) {
+export function summaryOf(timeline, at) {
   const { now, members } = timeline;
-  const { cursorAt, open, stepIndex } = timeline.selection;
-  const step = open?.steps[stepIndex];
-  if (open && step) {
-    const { at, text, why = [], states } = step;
-    return {
-      at,
-      level: timeline.momentAt(at)?.level ?? "",
-      title: [text],
-      members,
-      states,
-      facts: why.length > 0 ? why : open.title,
-    };
-  }
   if (!now || (members.length === 0 && !now.writes)) return null;
-  if (cursorAt === 0) return { ...now, at: 0, members, facts: now.facts ?? [] };
-  const { level = "", title = ["vizor has no verdict for this time."] } =
-    timeline.momentAt(cursorAt) ?? {};
-  return {
-    at: cursorAt,
-    level,
-    title: title.map((sentence) => [sentence]),
-    members,
-    states: [],
-    facts: [],
-  };
+  if (at === 0) {
+    const terms = now.states.map((each) =>
+      each.role === "leader" && !isHalted(each) ? (each.term ?? 0) : -1,
+    );
+    const leader = members[terms.indexOf(Math.max(0, ...terms))] ?? "";
+    return { level: now.level, title: now.title, facts: now.facts ?? [], leader };
+  }
+  const moment = timeline.momentAt(at);
+  const { level = "", title = ["vizor has no verdict for this time."], leader = "" } = moment ?? {};
+  const step = timeline.incidents.flatMap(({ steps }) => steps).find((each) => each.at === at);
+  const facts = step ? [...step.text, " ", ...(step.why ?? [])] : [];
+  return { level, title: title.map((sentence) => [sentence]), facts, leader };
 }

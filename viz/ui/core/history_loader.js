@@ -1,23 +1,26 @@
 // Fetches the events that precede the stream, one request at a time, when a view needs them.
 
-import { ordinalAt } from "./histogram.js";
+import { findEvent, idOf } from "./causes.js";
 import { ROWS_MAX } from "./journal.js";
+import { page } from "./page.js";
 import { PRESENT } from "./schema.js";
-import { FETCH_MAX, fetchEvents, fetchJson } from "./source.js";
+import { findNearest } from "./search.js";
+import { FETCH_MAX, fetchEvents } from "./source.js";
 
 /** The number of events to load initially, if vizor has that many. */
 const FIRST_LOAD = 2000;
 /** The number of events to fetch at once around a position in the past. */
 const CONTEXT_EVENTS = 1000;
-const HISTOGRAM_BINS = 1000;
 /** After a failed request, automatic loading waits this long. */
 const LOAD_RETRY_MS = 3000;
 
 export class HistoryLoader {
+  /** Resolves when the current request has finished. @type {Promise<void>|null} */
+  #request = null;
+
   /** @param {import("./store.js").Store} store Receives the events. */
   constructor(store) {
     this.store = store;
-    this.loading = false;
     /** No view may load automatically before this time, in ms. */
     this.retryAt = 0;
     /** Identifies the prefetch() calls that were already made. @type {Set<string>} */
@@ -36,6 +39,10 @@ export class HistoryLoader {
       ([first]) => (this.firstEventAt = first?.at ?? null),
       () => {},
     );
+  }
+
+  get loading() {
+    return this.#request !== null;
   }
 
   get hasEarlier() {
@@ -70,7 +77,7 @@ export class HistoryLoader {
     const { store } = this;
     const to = this.earliest;
     const from = Math.max(store.serverFirst, to - count);
-    if (from < to) await this.#load(from, to);
+    await this.#load(from, to);
   }
 
   /**
@@ -88,44 +95,77 @@ export class HistoryLoader {
    * @param {number} n
    */
   async loadAround(n) {
-    const { store } = this;
-    if (store.journal.has(n)) return;
-    const from = Math.max(n - CONTEXT_EVENTS, store.serverFirst);
-    await this.#load(from, Math.max(Math.min(n + CONTEXT_EVENTS, store.position), from));
+    if (!this.store.journal.has(n)) await this.#loadNear(n);
   }
 
   /**
-   * Loads the events around a time, unless they are already loaded.
+   * Loads the events around a time, if vizor has them.
    * @param {number} at µs
    */
   async loadAroundTime(at) {
-    const { store } = this;
-    const { journal } = store;
-    const before = journal.nearest(journal.atTime(at) + 1, -1, PRESENT);
-    const isLoaded =
-      before >= 0 &&
-      journal.timeAt(before) <= at &&
-      (before + 1 >= journal.end || journal.has(before + 1));
-    if (isLoaded || store.phase.name !== "live") return;
+    const { journal, serverFirst, position } = this.store;
+    // The time lies in a gap between the loaded events, which a binary search narrows down.
+    const next = journal.nearest(journal.atTime(at + 1) - 1, 1, PRESENT);
+    let high = next < 0 ? position : next;
+    let low = Math.max(journal.nearest(high, -1, PRESENT), serverFirst);
     try {
-      const histogram = await fetchJson(`histogram?all&bins=${HISTOGRAM_BINS}`);
-      await this.loadAround(ordinalAt(histogram, at, journal.end));
+      while (high - low > CONTEXT_EVENTS / 2) {
+        const middle = Math.floor((low + high) / 2);
+        const [event] = await fetchEvents(middle, 1);
+        if (event?.n === middle && event.at > at) high = middle;
+        else low = middle;
+      }
     } catch (error) {
-      store.notice = /** @type {Error} */ (error).message;
+      return page.notify(/** @type {Error} */ (error).message);
     }
+    await this.#loadNear(low);
   }
 
   /**
-   * Adds the events in [from, to) to the journal. Does nothing if another load is in progress.
+   * Loads the events around the one that a link names, if vizor has it.
+   * @param {import("./page.js").EventRef} event
+   */
+  async loadEvent({ id, n }) {
+    const { store } = this;
+    if (n >= store.serverFirst) await this.loadAround(n);
+    if (findEvent(store.journal, id) >= 0) return;
+    // The banner reports a lost connection.
+    const found = await fetchOrdinal(id, store.position).catch(() => -1);
+    if (found >= 0) await this.loadAround(found);
+  }
+
+  /** @param {number} n */
+  async #loadNear(n) {
+    const { serverFirst, position } = this.store;
+    await this.#load(
+      Math.max(n - CONTEXT_EVENTS, serverFirst),
+      Math.min(n + CONTEXT_EVENTS, position),
+    );
+  }
+
+  /**
+   * Adds the events in [from, to) to the journal, after any request that is in progress.
    * @param {number} from
    * @param {number} to
    */
   async #load(from, to) {
+    while (this.#request) await this.#request;
+    if (from >= to) return;
+    this.#request = this.#fetch(from, to).finally(() => {
+      this.#request = null;
+      page.changed(true);
+    });
+    page.changed(true);
+    await this.#request;
+  }
+
+  /**
+   * @param {number} from
+   * @param {number} to
+   */
+  async #fetch(from, to) {
     const { store } = this;
-    if (this.loading) return;
-    this.loading = true;
-    store.onChange(true);
-    const run = store.run;
+    const { run } = store;
     try {
       const events = await fetchEvents(from, to - from);
       if (run !== store.run) return;
@@ -135,11 +175,8 @@ export class HistoryLoader {
       }
       store.addHistory(inRange, from);
     } catch (error) {
-      store.notice = /** @type {Error} */ (error).message;
+      page.notify(/** @type {Error} */ (error).message);
       this.retryAt = Date.now() + LOAD_RETRY_MS;
-    } finally {
-      this.loading = false;
-      store.onChange(true);
     }
   }
 
@@ -157,9 +194,25 @@ export class HistoryLoader {
     try {
       const events = await eventsBefore(store.position);
       events.forEach((event) => store.replay.tree.apply(event));
-      store.changed();
+      page.changed(true);
     } catch {
       // The data remains unknown. The banner reports a lost connection.
     }
+  }
+}
+
+/**
+ * Searches the event log backward for the event with this ID. Returns its ordinal, or -1.
+ * @param {string} id
+ * @param {number} end One past the last ordinal.
+ */
+async function fetchOrdinal(id, end) {
+  const number = Number(id.split("/").at(-1));
+  const matches = async (/** @type {number} */ n) =>
+    (await fetchEvents(n, 1)).some((event) => event.n === n && idOf(event) === id);
+  if (await matches(number)) return number; // The event has no sequence number.
+  for (let n = end; ;) {
+    n = await findNearest(`"seq":${number},`, n, -1);
+    if (n < 0 || (await matches(n))) return n;
   }
 }

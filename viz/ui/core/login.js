@@ -1,10 +1,6 @@
-// Adds a logout button if vizor requires authentication, and reloads the page to show the login
-// form when the session has ended.
+// The session with a vizor that requires authentication. When the session has ended, the page is
+// reloaded to show the login form.
 
-import { byId, el } from "./dom.js";
-
-/** @type {HTMLElement|null} */
-let button = null;
 let reloading = false;
 
 function reloadOnce() {
@@ -12,7 +8,7 @@ function reloadOnce() {
   reloading = true;
 }
 
-async function logOut() {
+export async function logOut() {
   const response = await fetch("logout", { method: "POST" }).catch(() => null);
   if (response?.ok) reloadOnce();
 }
@@ -23,15 +19,13 @@ async function reloadIfUnauthorized() {
   if (response?.status === 401) reloadOnce();
 }
 
-/** @type {import("./net.js").Listener} */
+/** @type {import("./net.js").Listener & {hasSession: boolean}} */
 export const login = {
+  hasSession: false,
   receive(message) {
-    if (button || message.type !== "welcome" || !message.logout) return;
-    button = el("button", {}, "Log out");
-    button.addEventListener("click", () => void logOut());
-    byId("theme").before(button);
+    if (message.type === "welcome" && message.logout) login.hasSession = true;
   },
   setPhase(phase) {
-    if (button && phase.name === "lost") void reloadIfUnauthorized();
+    if (login.hasSession && phase.name === "lost") void reloadIfUnauthorized();
   },
 };

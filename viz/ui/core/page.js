@@ -16,7 +16,7 @@ const MOMENT_FIELDS = ["t", "at", "n"];
  * @typedef {object} Move What changes. Everything that is omitted stays.
  * @property {string} [view] Another view starts without the fields of the current one.
  * @property {number} [at] µs, or 0 for now. It clears the selected event, unless that is given.
- * @property {EventRef|null} [event]
+ * @property {EventRef|null} [event] Without `at`, the moment is the time of this event.
  * @property {Record<string, string>} [fields] Text. An empty text removes the field.
  * @property {Record<string, string>} [encodedFields] The same, but already percent-encoded.
  */
@@ -30,8 +30,8 @@ export class Page {
   /** The fields of the fragment, still encoded. @type {Map<string, string>} */
   #fields = new Map();
   #timer = 0;
-  /** Called after the user has moved, by go() or with the browser's buttons. */
-  onMove = () => {};
+  /** The text of the banner, which belongs to the current view. */
+  notice = "";
   /** Asks for the page to be drawn. `streamed` is true if user input did not cause the change. */
   changed = (/** @type {boolean} */ _streamed = false) => {};
 
@@ -52,6 +52,11 @@ export class Page {
     return id === "" ? null : { id, n: /^\d{1,10}$/.test(n) ? Number(n) : -1 };
   }
 
+  /** A text that identifies the moment. */
+  get moment() {
+    return MOMENT_FIELDS.map((name) => this.#fields.get(name)).join();
+  }
+
   /** The current fragment. The browser's own can be a moment behind. */
   get hash() {
     return this.href({});
@@ -62,7 +67,8 @@ export class Page {
    * @param {string} name
    */
   field(name) {
-    return new URLSearchParams(`x=${this.encodedField(name) ?? ""}`).get("x") ?? "";
+    const text = this.encodedField(name) ?? "";
+    return /[%+]/.test(text) ? (new URLSearchParams(`x=${text}`).get("x") ?? "") : text;
   }
 
   /** @param {string} name */
@@ -79,7 +85,7 @@ export class Page {
       name !== "view" && (view === this.view || MOMENT_FIELDS.includes(name));
     const next = new Map([["view", view], ...[...this.#fields].filter(([name]) => stays(name))]);
     const texts = { ...fields };
-    if (at !== undefined) texts["t"] = at > 0 ? String(Math.round(at)) : "";
+    if (at !== undefined || event) texts["t"] = at ? String(Math.floor(at)) : "";
     if (at !== undefined || event !== undefined) {
       texts["at"] = event?.id ?? "";
       texts["n"] = event && event.n >= 0 ? String(event.n) : "";
@@ -108,6 +114,12 @@ export class Page {
     this.#adopt(hash);
   }
 
+  /** @param {string} text */
+  notify(text) {
+    this.notice = text;
+    this.changed();
+  }
+
   /** Brings the browser's URL up to date. */
   flush() {
     if (this.#timer === 0) return;
@@ -131,6 +143,7 @@ export class Page {
 
   /** @param {string} hash */
   #adopt(hash) {
+    const { view } = this;
     const parts = hash.replace(/^#/, "").split("&");
     this.#fields = new Map(
       parts.map((part) => {
@@ -138,7 +151,7 @@ export class Page {
         return [name, rest.join("=")];
       }),
     );
-    this.onMove();
+    if (this.view !== view) this.notice = "";
     this.changed();
   }
 }

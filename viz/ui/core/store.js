@@ -1,29 +1,45 @@
-// The state of the advanced views: the loaded events, the filter and the cursor. Views read it
-// when they draw, and change it through its methods.
+// The loaded events, and the cluster that they describe at the page's moment.
 
-import { compileFilter, DEFAULT_FILTER, parseFilter } from "./filter.js";
-import { causalChain, Heartbeats } from "./causes.js";
+import { causalChain, findEvent, Heartbeats, idOf } from "./causes.js";
 import { HistoryLoader } from "./history_loader.js";
-import { PRESENT } from "./schema.js";
 import { Journal } from "./journal.js";
-import { source } from "./source.js";
-import { Replay, stateOf } from "./replay.js";
+import { ClusterModel } from "./model.js";
+import { page } from "./page.js";
 import { addHistory, reduce } from "./reduce.js";
-import { Rows } from "./table.js";
+import { Replay, stateOf } from "./replay.js";
+import { PRESENT } from "./schema.js";
+import { source } from "./source.js";
 import { Rate } from "./time.js";
+import { Timeline } from "./timeline.js";
 
 /** @typedef {import("./types.js").ClusterState} ClusterState */
 /** @typedef {import("./types.js").Phase} Phase */
+/**
+ * @typedef {object} Place Where the page's moment lies in the event log.
+ * @property {number} end One past the last ordinal that is shown, or 0 if that is not loaded.
+ * @property {number} selected The ordinal of the selected event, or -1.
+ */
+
+/** @type {Place} */
+const NOWHERE = { end: 0, selected: -1 };
 
 export class Store {
-  /** @param {Pick<import("./timeline.js").Timeline, "momentAt">} [verdicts] */
-  constructor(verdicts = { momentAt: () => undefined }) {
-    this.verdicts = verdicts;
+  /** The last place that was found, and the moment that it belongs to. */
+  #found = { moment: "", place: NOWHERE };
+  /** The last moment whose events were requested, and whether that request has finished. */
+  #request = { moment: "", isDone: true };
+  /** The moment at which freeze() stopped the page. */
+  #frozen = "";
+  #chain = { of: "", ordinals: /** @type {number[]} */ ([]) };
+
+  /** @param {Timeline} [timeline] Supplies vizor's verdicts. */
+  constructor(timeline = new Timeline()) {
+    this.timeline = timeline;
     this.journal = new Journal();
     this.heartbeats = new Heartbeats();
     this.replay = new Replay();
-    this.rows = new Rows();
     this.rate = new Rate();
+    this.history = new HistoryLoader(this);
     /** @type {ClusterState|null} */
     this.state = null;
     /** The ordinal of the next event of the stream, or -1 before it has begun. */
@@ -42,43 +58,10 @@ export class Store {
     this.commands = false;
     /** @type {Phase} */
     this.phase = { name: "connecting", since: 0, retryAt: 0, why: "" };
-    /** @type {import("./types.js").Pause|null} */
-    this.paused = null;
-    this.filterText = DEFAULT_FILTER;
-    this.filterError = "";
-    this.filter = compileFilter(parseFilter(DEFAULT_FILTER));
-    /** @type {"nodes"|"flat"} */
-    this.mode = "nodes";
-    this.view = "overview";
-    /** The ordinal of the selected event, or -1 if the cursor is at the end of the shown events. */
-    this.selected = -1;
-    /** The ordinal that the user last selected or scrolled to. It stays loaded during a pause. */
+    /** The ordinal that the user last moved or scrolled to. It stays loaded in the past. */
     this.focus = 0;
-    /** True if the selected event's details are expanded in the table. */
-    this.open = false;
-    this.playing = false;
-    this.chainKey = "";
-    /** @type {number[]} */
-    this.chainList = [];
-    this.modelKey = "";
-    /** @type {import("./model.js").ClusterModel} */
-    this.cursorModel = this.replay.live;
-    this.history = new HistoryLoader(this);
-    this.notice = "";
-    /**
-     * Incremented when rows move: after loading history, changing the filter, a vizor restart or
-     * a return to the latest event.
-     */
+    /** Incremented whenever the journal changes in another way than by growing at its end. */
     this.generation = 0;
-    /**
-     * Called after each change. `streamed` is true if user input did not cause it.
-     * @type {(streamed?: boolean) => void}
-     */
-    this.onChange = () => {};
-  }
-
-  changed() {
-    this.onChange();
   }
 
   // ---- the stream ----
@@ -90,55 +73,35 @@ export class Store {
   receive(message, now) {
     if (message.type === "garbled") this.unreadable += 1;
     const outcome = reduce(this, message);
-    if (message.type === "welcome") this.liveFrom = message.next;
-    if (message.type === "events") this.#countLive(message, now);
-    if (outcome === "restarted") this.#onRestart();
-    if (outcome === "grown") this.#onGrowth();
-    if (message.type === "welcome") this.history.loadFirst(message.next - message.from);
-    this.onChange(true);
+    if (message.type === "events") {
+      // The rate excludes the events that vizor recorded before the connection was made.
+      const end = message.from + message.events.length;
+      this.rate.add(Math.max(end - Math.max(message.from, this.liveFrom), 0), now);
+    }
+    if (outcome === "restarted") this.generation += 1;
+    if (outcome === "grown") this.#trim(this.isPast ? this.focus : this.journal.end);
+    if (message.type === "welcome") {
+      this.liveFrom = message.next;
+      this.#request = { moment: "", isDone: true };
+      this.history.loadFirst(message.next - message.from);
+    }
+    page.changed(true);
   }
 
   /**
-   * Updates the event rate, excluding events that vizor recorded before the connection was made.
-   * @param {any} message
-   * @param {number} now
-   */
-  #countLive(message, now) {
-    const end = message.from + message.events.length;
-    this.rate.add(Math.max(end - Math.max(message.from, this.liveFrom), 0), now);
-  }
-
-  #onRestart() {
-    this.modelKey = "";
-    this.notice = "vizor started a new event log; now showing the new events";
-    this.#rebuild();
-    this.follow();
-  }
-
-  #onGrowth() {
-    if (this.#trim(this.paused ? this.focus : this.journal.end)) this.#rebuild();
-    else this.rows.refilter(this.journal, this.filter, this.rows.scannedEnd);
-  }
-
-  /**
-   * Bounds the journal, and returns true if it dropped events. A file is in memory anyway.
+   * Bounds the journal. A file is in memory anyway.
    * @param {number} focus The ordinal around which events are kept.
    */
   #trim(focus) {
-    if (source.local || !this.journal.trim(focus)) return false;
-    if (!this.journal.row(this.selected)) this.selected = -1;
-    return true;
-  }
-
-  #rebuild() {
-    this.rows.refilter(this.journal, this.filter);
+    if (source.local || !this.journal.trim(focus)) return;
     this.generation += 1;
+    this.#request = { moment: "", isDone: true };
   }
 
   /** @param {Phase} phase */
   setPhase(phase) {
     this.phase = phase;
-    this.changed();
+    page.changed();
   }
 
   /**
@@ -148,34 +111,136 @@ export class Store {
    */
   addHistory(events, focus) {
     addHistory(this, events);
-    this.modelKey = "";
-    this.chainKey = "";
     this.#trim(focus);
-    this.#rebuild();
+    this.generation += 1;
   }
 
-  // ---- the cursor ----
+  /** The earliest time of which the page knows in µs, or 0. */
+  get startAt() {
+    const { journal, timeline } = this;
+    const times = [
+      journal.timeAt(journal.nearest(journal.first - 1, 1, PRESENT)),
+      this.history.firstEventAt ?? 0,
+      timeline.incidents.at(-1)?.from ?? 0,
+    ];
+    return Math.min(this.endAt, ...times.filter((time) => time > 0));
+  }
+
+  /** The latest time of which the page knows in µs, or 0. */
+  get endAt() {
+    const { journal, timeline } = this;
+    const lastEventAt = journal.timeAt(journal.end - 1) || 0;
+    return Math.max(lastEventAt, timeline.moments.at(-1)?.at ?? 0, timeline.now?.at ?? 0);
+  }
+
+  // ---- the page's moment ----
+
+  /** True if the user has chosen a moment. */
+  get isPast() {
+    return page.at > 0 || page.event !== null;
+  }
+
+  /** True if the page is still where freeze() has stopped it. */
+  get isFrozen() {
+    return this.#frozen === page.moment;
+  }
+
+  /**
+   * Whether the events of the page's moment are loaded. If not, the model is empty.
+   * @returns {"ready"|"loading"|"missing"}
+   */
+  get status() {
+    if (!this.isPast || this.#place !== NOWHERE) return "ready";
+    const { moment, isDone } = this.#request;
+    const hasFailed = moment === page.moment && isDone;
+    return hasFailed || ["lost", "refused"].includes(this.phase.name) ? "missing" : "loading";
+  }
+
+  /** @returns {Place} */
+  get #place() {
+    const { journal } = this;
+    if (!this.isPast) return { end: journal.end, selected: -1 };
+    const { moment, place } = this.#found;
+    if (moment === page.moment && journal.has(place.end - 1)) return place;
+    const found = this.#locate();
+    // Events that precede the moment may still be on their way, unless a later one has arrived.
+    if (found.selected >= 0 || found.end < journal.end) this.#remember(found);
+    return found;
+  }
+
+  /** @param {Place} place */
+  #remember(place) {
+    if (place === NOWHERE) return;
+    this.#found = { moment: page.moment, place };
+    this.focus = place.end - 1;
+  }
+
+  /** @returns {Place} */
+  #locate() {
+    const { journal } = this;
+    const { at, event } = page;
+    if (!event) {
+      const n = this.eventAt(at);
+      return n < 0 ? NOWHERE : { end: n + 1, selected: -1 };
+    }
+    const hinted = journal.event(event.n);
+    const n = hinted && idOf(hinted) === event.id ? event.n : findEvent(journal, event.id);
+    // Another cluster uses the same IDs, for events at other times.
+    if (n < 0 || (at > 0 && journal.timeAt(n) > at)) return NOWHERE;
+    return { end: n + 1, selected: n };
+  }
+
+  /**
+   * Returns the ordinal of the last event at or before a time, or -1 if that may not be loaded.
+   * @param {number} at µs
+   */
+  eventAt(at) {
+    const { journal } = this;
+    const n = journal.nearest(journal.atTime(Math.floor(at) + 1), -1, PRESENT);
+    const isLast = n + 1 >= Math.max(journal.end, this.liveFrom);
+    return n >= 0 && (isLast || journal.has(n + 1)) ? n : -1;
+  }
+
+  /** Loads the events of the page's moment if they are missing. The frame calls it to draw. */
+  async loadMoment() {
+    const isCaughtUp = this.position >= this.liveFrom || this.phase.name === "file";
+    if (this.status !== "loading" || !this.#request.isDone || !isCaughtUp) return;
+    const { moment, at, event } = page;
+    const request = { moment, isDone: false };
+    this.#request = request;
+    if (event) await this.history.loadEvent(event);
+    if (event && moment === page.moment && this.#place === NOWHERE) {
+      page.go({ at }, { replace: true });
+      page.notify(`the linked event ${event.id} is not in vizor’s event log`);
+    } else if (!event) await this.history.loadAroundTime(at);
+    request.isDone = true;
+    page.changed();
+  }
+
+  /** The ordinal of the selected event, or -1. */
+  get selected() {
+    return this.#place.selected;
+  }
 
   /** One past the ordinal of the last event whose effect the views show. */
   get cursorEnd() {
-    if (this.selected >= 0) return this.selected + 1;
-    return this.paused ? this.paused.n : this.journal.end;
+    return this.#place.end;
   }
 
-  /** The time at the cursor in µs. */
+  /** The ordinal of the last event that is shown, or -1. */
+  get cursor() {
+    return this.journal.nearest(this.cursorEnd, -1, PRESENT);
+  }
+
+  /** The time of the page's moment in µs. The present is the time of the latest event. */
   get cursorAt() {
-    return this.journal.timeAt(this.cursorEnd - 1);
+    return page.at || this.journal.timeAt(this.cursorEnd - 1) || 0;
   }
 
-  /** The cluster model at the cursor. */
+  /** The cluster model at the page's moment. The object may be reused for another moment. */
   get model() {
-    const end = this.cursorEnd;
-    const key = `${end} ${end >= this.replay.next ? "live" : ""}`;
-    if (key !== this.modelKey) {
-      this.modelKey = key;
-      this.cursorModel = this.replay.at(end, this.journal);
-    }
-    return this.cursorModel;
+    if (this.status !== "ready") return new ClusterModel(this.replay.tree);
+    return this.replay.at(this.cursorEnd, this.journal);
   }
 
   /**
@@ -185,98 +250,56 @@ export class Store {
   get latest() {
     const { state, replay } = this;
     if (!state || state.verdict.text !== "" || replay.live.nodes.size === 0) return state;
-    return stateOf(replay.live, state, this.verdicts.momentAt(Infinity));
+    return stateOf(replay.live, state, this.timeline.momentAt(Infinity));
   }
 
-  /** The cluster state at the cursor, or null before vizor has sent one. */
+  /** The cluster state at the page's moment, or null before vizor has sent one. */
   get shownState() {
-    if (this.selected < 0) return this.paused ? this.paused.state : this.latest;
-    return stateOf(this.model, this.state, this.verdicts.momentAt(this.cursorAt));
+    if (!this.isPast) return this.latest;
+    return stateOf(this.model, this.state, this.timeline.momentAt(this.cursorAt));
   }
 
   /** The ordinals of the selected event and its known causes; empty if nothing is selected. */
   get chain() {
-    const key = `${this.selected} ${this.journal.first}`;
-    if (key === this.chainKey) return this.chainList;
-    this.chainKey = key;
-    this.chainList = this.selected >= 0 ? causalChain(this.journal, this.selected) : [];
-    return this.chainList;
+    const { selected } = this;
+    const of = `${selected} ${this.generation}`;
+    if (of !== this.#chain.of) {
+      this.#chain = { of, ordinals: selected >= 0 ? causalChain(this.journal, selected) : [] };
+    }
+    return this.#chain.ordinals;
   }
 
-  /** The ordinal of the event at the cursor: the selected event, or else the last one shown. */
-  get cursor() {
-    return this.selected >= 0 ? this.selected : this.journal.nearest(this.cursorEnd, -1, PRESENT);
-  }
+  // ---- moving the page ----
 
-  get shownRows() {
-    return this.paused ? this.rows.countBelow(this.paused.n) : this.rows.length;
-  }
-
-  get newRows() {
-    return this.rows.length - this.shownRows;
-  }
-
-  /**
-   * Freezes the views at the latest event. New events are still received.
-   * @param {number} now ms
-   */
-  pause(now) {
-    if (this.paused) return;
-    this.paused = { n: this.journal.end, at: now, state: this.latest };
-    this.focus = this.journal.end;
+  /** Stops the page at the latest known time. New events are still received. */
+  freeze() {
+    if (this.isPast || this.endAt === 0) return;
+    page.go({ at: this.endAt });
+    this.#frozen = page.moment;
+    this.#remember({ end: this.journal.end, selected: -1 });
     // Later events must not change the counts in the rows that are shown.
     this.heartbeats.repeats.reset();
-    this.changed();
-  }
-
-  /** Clears the selection and resumes following the latest event. */
-  follow() {
-    this.playing = false;
-    this.paused = null;
-    this.selected = -1;
-    this.open = false;
-    this.generation += 1;
-    this.changed();
   }
 
   /**
-   * Applies a filter. If the text is invalid, sets `filterError` and keeps the previous filter.
-   * @param {string} text
-   */
-  setFilter(text) {
-    this.filterText = text;
-    const parsed = parseFilter(text);
-    this.filterError = parsed.error;
-    if (parsed.error === "") {
-      this.filter = compileFilter(parsed);
-      this.#rebuild();
-    }
-    this.changed();
-  }
-
-  /** @param {"nodes"|"flat"} mode */
-  setMode(mode) {
-    this.mode = mode;
-    this.changed();
-  }
-
-  /** @param {string} view */
-  setView(view) {
-    this.view = view;
-    this.changed();
-  }
-
-  /**
-   * Pauses and selects event `n`; -1 clears the selection.
+   * Moves the page to event `n`, which must be loaded. -1 clears the selection, and keeps the time.
    * @param {number} n
-   * @param {boolean} open Whether to expand the event's details in the table.
-   * @param {number} now ms
+   * @param {{replace?: boolean}} [options] See Page.go().
    */
-  select(n, open, now) {
-    this.pause(now);
-    this.selected = n;
-    if (n >= 0) this.focus = n;
-    this.open = open && n >= 0;
-    this.changed();
+  select(n, options) {
+    const event = this.journal.event(n);
+    if (!this.isPast) this.heartbeats.repeats.reset();
+    if (event) page.go({ at: event.at, event: { id: idOf(event), n } }, options);
+    else if (n < 0 && page.event) page.go({ at: this.cursorAt }, options);
+  }
+
+  /**
+   * Moves the page to a time, and selects the last event before it if that is loaded.
+   * @param {number} at µs
+   * @param {{replace?: boolean}} [options] See Page.go().
+   */
+  seek(at, options) {
+    const event = this.journal.event(this.eventAt(at));
+    page.go({ at, event: event ? { id: idOf(event), n: event.n } : null }, options);
   }
 }

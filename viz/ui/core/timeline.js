@@ -1,8 +1,6 @@
 // The browser's copy of the incident timeline, as vizor reports it. vizor writes all descriptions;
 // this module only stores them.
 
-import { Selection } from "./selection.js";
-
 /**
  * A piece of text. `ids` are the events that are evidence for it, and `term` colors it.
  * @typedef {string|{t: string, ids?: string[], term?: number, strong?: boolean}} Part
@@ -100,16 +98,13 @@ export class Timeline {
     this.source = "";
     /** The opened recording, if any. @type {import("./files.js").Recording|null} */
     this.file = null;
-    /** An error or warning for the banner. */
-    this.notice = "";
-    /** False while the timeline is empty or comes only from the browser's cache. */
+    /** False until vizor has sent a timeline. */
     this.received = false;
     this.vizor = capabilitiesOf({});
     /** Why vizor cannot pull the events of any member; empty if it can. */
     this.pullError = "";
     /** vizor's clock minus the browser's clock, in µs. */
     this.clockOffset = 0;
-    this.selection = new Selection(this);
     /** The ID of vizor's event log; empty if unknown. */
     this.run = "";
     this.onChange = () => {};
@@ -131,8 +126,6 @@ export class Timeline {
       this.#setRun(String(message.run ?? ""));
     }
     if (message.type === "story") {
-      // Cached incidents may belong to a different event log.
-      if (!this.received) this.incidents = [];
       this.update(message);
       this.onChange();
     }
@@ -142,10 +135,7 @@ export class Timeline {
   #setRun(run) {
     const changed = this.run !== "" && run !== this.run;
     this.run = run;
-    if (!changed) return;
-    this.incidents = [];
-    this.moments = [];
-    this.onLogChange();
+    if (changed) this.onLogChange();
   }
 
   /**
@@ -213,15 +203,26 @@ export class Timeline {
     this.onChange();
   }
 
+  /**
+   * Shows a file instead of vizor's stream.
+   * @param {string} name
+   * @param {Partial<Timeline>} [full] Its timeline, if it has one.
+   */
+  showFile(name, full = {}) {
+    this.phase = { name: "file", since: Date.now(), retryAt: 0, why: name };
+    this.replace(full, name);
+  }
+
   /** True unless the timeline comes from a file or a finished recording. */
   get live() {
     return this.source === "" && !this.vizor.isRecording;
   }
 
-  /** vizor's current time in µs, or the end of the timeline if it is not live. */
+  /** vizor's current time in µs, or the end of the timeline if vizor does not continue it. */
   get clock() {
     const last = this.now?.at ?? this.incidents[0]?.from ?? 0;
-    return this.live ? Date.now() * 1000 + this.clockOffset : last;
+    const isRunning = this.live && ["connecting", "live"].includes(this.phase.name);
+    return isRunning ? Date.now() * 1000 + this.clockOffset : last;
   }
 
   /**

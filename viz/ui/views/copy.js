@@ -1,48 +1,56 @@
-// Copies text to the clipboard.
+// Copies text to the clipboard, and saves it as a file.
 
-import { el } from "../core/dom.js";
+import { h, useEffect, useState } from "../core/html.js";
 
 const FEEDBACK_MS = 1500;
+/** The browser must have begun a download within this time. */
+const DOWNLOAD_MS = 10_000;
 
 /**
- * Copies the text and briefly shows the outcome on `button`, if there is one. Returns true if it
- * was copied.
+ * Returns true if the text was copied.
  * @param {string} text
- * @param {HTMLElement|null} button
  */
-export async function copyText(text, button) {
-  const copied = await writeClipboard(text);
-  if (!button || button.dataset["said"]) return copied;
-  const before = button.textContent ?? "";
-  button.dataset["said"] = "yes";
-  button.textContent = copied ? "Copied" : "Copy failed";
-  setTimeout(() => {
-    button.textContent = before;
-    delete button.dataset["said"];
-  }, FEEDBACK_MS);
-  return copied;
-}
-
-/** @param {string} text */
-async function writeClipboard(text) {
+export async function copyText(text) {
   try {
     await navigator.clipboard.writeText(text);
     return true;
   } catch {
-    return copyViaSelection(text);
+    // The Clipboard API is unavailable on insecure origins. A modal dialog makes the rest inert.
+    const box = Object.assign(document.createElement("textarea"), { className: "unseen" });
+    box.value = text;
+    (document.querySelector("dialog[open]") ?? document.body).append(box);
+    box.select();
+    const copied = document.execCommand("copy");
+    box.remove();
+    return copied;
   }
 }
 
 /**
- * Copies through a temporary selection. The Clipboard API is unavailable on insecure origins.
- * @param {string} text
+ * A button that copies a text, and briefly shows the outcome. Other properties go to the element.
+ * @param {{text: string|(() => string), label: string, [name: string]: unknown}} props
  */
-function copyViaSelection(text) {
-  const box = el("textarea", { class: "unseen", "aria-hidden": "true", tabindex: -1 });
-  box.value = text;
-  document.body.append(box);
-  box.select();
-  const copied = document.execCommand("copy");
-  box.remove();
-  return copied;
+export function CopyButton({ text, label, ...rest }) {
+  const [outcome, setOutcome] = useState("");
+  useEffect(() => {
+    const timer = setTimeout(() => setOutcome(""), FEEDBACK_MS);
+    return () => clearTimeout(timer);
+  }, [outcome]);
+  const onClick = async () => {
+    const copied = await copyText(typeof text === "string" ? text : text());
+    setOutcome(copied ? "Copied" : "Copy failed");
+  };
+  return h("button", { type: "button", class: "small", ...rest, onClick }, outcome || label);
+}
+
+/**
+ * Makes the browser download a file.
+ * @param {string} name
+ * @param {string} type
+ * @param {BlobPart} contents
+ */
+export function saveFile(name, type, contents) {
+  const href = URL.createObjectURL(new Blob([contents], { type }));
+  Object.assign(document.createElement("a"), { href, download: name }).click();
+  setTimeout(() => URL.revokeObjectURL(href), DOWNLOAD_MS);
 }

@@ -1,6 +1,6 @@
-// The labels of the active injected faults, which Health and the advanced views show.
+// The labels of the active injected faults, which Health and the Overview show.
 
-import { bdi, el, icon } from "../core/dom.js";
+import { bdi, h, icon } from "../core/html.js";
 
 /** @typedef {import("../core/types.js").Fault} Fault */
 
@@ -31,34 +31,12 @@ export function faultLabels(faults) {
   ];
 }
 
-export class FaultChips {
-  /**
-   * @param {string} id
-   * @param {number} max The number of labels beyond which faults are only counted.
-   */
-  constructor(id, max) {
-    this.max = max;
-    this.element = el("span", { class: "chip-group", id });
-    this.key = "";
-  }
-
-  /** @param {Fault[]} [faults] */
-  draw(faults = []) {
-    const key = JSON.stringify(faults);
-    if (key === this.key) return;
-    this.key = key;
-    const labels = faultLabels(faults);
-    const more = labels.splice(this.max);
-    if (more.length > 0) labels.push(`${more.length} more`);
-    this.element.replaceChildren(
-      ...labels.map((label) =>
-        el(
-          "span",
-          { class: "chip chip-warn", title: "an injected fault" },
-          icon("bolt"),
-          bdi(label, 80),
-        ),
-      ),
-    );
-  }
+/** @param {{id: string, faults?: Fault[], max: number}} props Faults beyond `max` are counted. */
+export function FaultChips({ id, faults = [], max }) {
+  const labels = faultLabels(faults);
+  const more = labels.splice(max);
+  if (more.length > 0) labels.push(`${more.length} more`);
+  const props = { class: "chip chip-warn", title: "an injected fault" };
+  const chips = labels.map((key) => h("span", { key, ...props }, icon("bolt"), bdi(key, 80)));
+  return h("span", { class: "chip-group", id }, chips);
 }

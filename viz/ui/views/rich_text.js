@@ -1,7 +1,8 @@
-// Renders the timeline's Text values as DOM nodes. Parts that have evidence become links to the
-// corresponding event in the advanced views.
+// Renders the timeline's Text values as elements. Parts that have evidence become links to the
+// corresponding event in the Events view.
 
-import { el } from "../core/dom.js";
+import { h } from "../core/html.js";
+import { page } from "../core/page.js";
 import { termColor } from "../core/roles.js";
 import { sanitize } from "../core/sanitize.js";
 
@@ -21,29 +22,19 @@ function cleanText(text) {
   );
 }
 
-/**
- * Returns the URL fragment that opens an advanced view, optionally at the event `id`.
- * @param {string} view
- * @param {string} [id]
- */
-export function viewLink(view, id = "") {
-  const fields = new URLSearchParams(id === "" ? { view } : { at: id, view });
-  return `#${fields.toString().replaceAll("%2F", "/")}`;
-}
-
 /** @param {Part} part */
 function renderPart(part) {
   if (typeof part === "string") return cleanText(part);
   const { t, term = 0, ids: [id] = [], strong } = part;
   const className = term > 0 ? `in-term t${termColor(term)}` : "w";
   if (id === undefined) {
-    if (term > 0) return el("span", { class: className }, cleanText(t));
-    return strong ? el("b", {}, cleanText(t)) : cleanText(t);
+    if (term > 0) return h("span", { class: className }, cleanText(t));
+    return strong ? h("b", {}, cleanText(t)) : cleanText(t);
   }
-  const title = term > 0 ? "Each election starts a new term." : null;
-  const link = el("a", { class: className, title }, cleanText(t));
-  link.href = viewLink("events", id);
-  return strong ? el("b", {}, link) : link;
+  const title = term > 0 ? "Each election starts a new term." : undefined;
+  const href = page.href({ view: "events", event: { id, n: -1 } });
+  const link = h("a", { class: className, title, href }, cleanText(t));
+  return strong ? h("b", {}, link) : link;
 }
 
 /**
@@ -69,5 +60,5 @@ export function plainText(text = []) {
 export function renderHeadline(texts) {
   return texts
     .flatMap((text) => plainText(text).split(/(?<=[^.]\.) (?=\S)/))
-    .flatMap((sentence) => [el("span", { class: "say" }, sentence), " "]);
+    .flatMap((sentence) => [h("span", { class: "say" }, sentence), " "]);
 }
