@@ -93,6 +93,10 @@ boost::json::object to_json_object(const Finding& finding) {
   const auto time_or_null = [](std::int64_t us) {
     return us == 0 ? boost::json::value() : boost::json::value(us);
   };
+  boost::json::array episodes;
+  for (const Episode& episode : finding.episodes) {
+    episodes.push_back(boost::json::array{episode.from_us, episode.to_us});
+  }
   return {
       {"type", "finding"},
       {"cause", name_of(finding.cause)},
@@ -104,6 +108,7 @@ boost::json::object to_json_object(const Finding& finding) {
       {"ongoing", finding.ongoing},
       {"since",
        time_or_null(finding.episodes.empty() ? finding.first_us : finding.episodes.back().from_us)},
+      {"episodes", std::move(episodes)},
       {"count", finding.count},
       {"explanation", finding.explanation},
       {"consequence", finding.consequence},

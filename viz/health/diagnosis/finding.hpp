@@ -109,8 +109,9 @@ void sort_worst_first(std::vector<Finding>& findings);
 // Returns the finding as it appears in `GET /api/story` and in the output of `-o json`:
 //
 // {"type":"finding","cause":"slow-disk","severity":"warning","members":["node1"],"from":µs|null,
-//  "to":µs|null,"ongoing":false,"since":µs|null,"count":18,"explanation":"...",
-//  "consequence":"...","advice":"...","sample":"...","subject":"...","evidence":"..."}
+//  "to":µs|null,"ongoing":false,"since":µs|null,"episodes":[[µs,µs]],"count":18,
+//  "explanation":"...","consequence":"...","advice":"...","sample":"...","subject":"...",
+//  "evidence":"..."}
 //
 // `since` is the start of the last episode.
 boost::json::object to_json_object(const Finding& finding);

@@ -3,6 +3,8 @@
 // vizor's findings are the same for all viewers, so they lack these names. This module asks the
 // members with the viewer's credentials. The answers stay out of the Timeline, which is exported.
 
+import { page } from "../core/page.js";
+import { isConnected } from "../core/shell.js";
 import { startupToken } from "../core/startup_token.js";
 import { call, session } from "./api.js";
 
@@ -31,6 +33,8 @@ class Answers {
   constructor(credentials) {
     this.credentials = credentials;
     this.pollAt = 0;
+    /** Why the latest request failed, as a sentence, or "". */
+    this.problem = "";
     /** @type {Map<string, Finding|undefined>} */
     this.named = new Map();
   }
@@ -48,8 +52,13 @@ class Answers {
           return [keyOf(finding), match || this.named.get(keyOf(finding))];
         }),
       );
+      this.problem = "";
     } catch (error) {
-      if (/** @type {import("./api.js").ApiError} */ (error).isDenial) return;
+      const { message, isDenial } = /** @type {import("./api.js").ApiError} */ (error);
+      this.problem = `The names of clients and keys cannot be read: ${message}.`;
+      if (isDenial) return;
+    } finally {
+      page.changed(true);
     }
     this.pollAt = Date.now() + POLL_MS;
   }
@@ -58,18 +67,20 @@ class Answers {
 let answers = new Answers("");
 
 /**
- * Returns the findings with the names that the viewer may see. Call it for every frame.
+ * Returns the findings with the names that the viewer may see, and why those could not be read.
+ * Call it for every frame.
  * @param {{findings: Finding[], live: boolean}} timeline
  */
 export function namedFindings({ findings, live }) {
   const credentials = session.token || startupToken();
   if (credentials !== answers.credentials) answers = new Answers(credentials);
-  if (credentials === "" || !live) return findings;
-  if (Date.now() >= answers.pollAt && findings.some(({ ongoing }) => ongoing)) {
+  if (credentials === "" || !live) return { findings, problem: "" };
+  if (isConnected() && Date.now() >= answers.pollAt && findings.some(({ ongoing }) => ongoing)) {
     void answers.poll(findings);
   }
-  return findings.map((finding) => {
+  const named = findings.map((finding) => {
     const { explanation, consequence } = answers.named.get(keyOf(finding)) ?? finding;
     return { ...finding, explanation, consequence };
   });
+  return { findings: named, problem: answers.problem };
 }

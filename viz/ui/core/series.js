@@ -3,6 +3,7 @@
 /** A sample stands for this many seconds, so that jitter in the reports leaves no gaps. */
 const SAMPLE_LIFETIME_S = 2;
 const MEMBERS_MAX = 15;
+const SPAN_MIN_S = 10;
 
 /** @typedef {import("./types.js").ClusterEvent} ClusterEvent */
 /** @typedef {"us"|"bytes"|"/s"|"%"|""} Unit */
@@ -34,6 +35,22 @@ export function samplesOf(events) {
  */
 export function membersOf(samples) {
   return [...new Set(samples.map(({ member }) => member).reverse())].slice(0, MEMBERS_MAX).sort();
+}
+
+/**
+ * Returns the first and the last second to chart, which are at most `span` apart. The range ends
+ * with the newest samples, or is centered on an earlier moment.
+ * @param {Sample[]} samples
+ * @param {number} moment In seconds; Infinity for now.
+ * @param {number} span
+ * @returns {[number, number]}
+ */
+export function rangeOf(samples, moment, span) {
+  // The median keeps one member's wrong clock from moving the range away from the others.
+  const recent = samples.slice(-membersOf(samples).length).sort((a, b) => a.second - b.second);
+  const to = Math.min(recent[recent.length >> 1]?.second ?? 0, Math.floor(moment) + span / 2);
+  const first = Math.min(samples[0]?.second ?? 0, Math.floor(moment), to - SPAN_MIN_S);
+  return [Math.max(first, to - span), to];
 }
 
 /**

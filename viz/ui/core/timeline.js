@@ -67,6 +67,7 @@
  * @property {string} advice
  * @property {string} sample
  * @property {number|null} [since] The start of the last episode.
+ * @property {[number, number][]} [episodes] The periods with evidence in µs, oldest first.
  */
 /** @typedef {{from: number, to: number, leader: string|null, term?: number}} LeaderPeriod */
 /** @typedef {{from: number, to: number, text: Text}} HealthyPeriod */
