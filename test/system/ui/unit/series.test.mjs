@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { formatValue, membersOf, samplesOf, seriesOf } from "../../../../viz/ui/core/series.js";
+import { formatValue, membersOf, rangeOf, samplesOf, seriesOf } from "../../../../viz/ui/core/series.js";
 
 const stat = (node, second, d, run = "a") => ({ node, at: second * 1e6, d, run });
 
@@ -44,5 +44,17 @@ test("values are scaled to a readable unit", () => {
       [null, "%"],
     ].map(([value, unit]) => formatValue(value, unit)),
     ["448 µs", "1.25 ms", "2 GiB", "1.2k/s", "–"],
+  );
+});
+
+test("the range ends with the newest samples, and contains an earlier moment", () => {
+  const samples = samplesOf([100, 500, 900].map((second) => stat("a", second, {})));
+  assert.deepEqual(
+    [Infinity, 500.5, 95].map((moment) => rangeOf(samples, moment, 60)),
+    [
+      [840, 900],
+      [470, 530],
+      [95, 125],
+    ],
   );
 });
