@@ -71,6 +71,7 @@ export class FakeVizor {
     this.events = [];
     this.state = emptyState();
     this.timeline = EMPTY_TIMELINE;
+    this.members = { at: 0, members: [] };
     this.recorded = false; // If true, "welcome" announces a finished recording.
     this.unresponsive = false; // If true, /api/story and "hello" get no response.
     this.clients = new Set(); // The WebSockets that have been sent "welcome".
@@ -130,6 +131,9 @@ export class FakeVizor {
         "application/json",
         JSON.stringify({ error: { code: "no_store", message: "the fake vizor has no store" } }),
       );
+    }
+    if (url.pathname === "/api/members") {
+      return send(200, "application/json", JSON.stringify(this.members));
     }
     if (url.pathname === "/api/status") {
       return send(200, "application/json", JSON.stringify(this.state));

@@ -7,8 +7,8 @@ const sources = new Map();
  * Registers data for exports. In an exported page, returns what was kept under that name.
  * @template T
  * @param {string} name
- * @param {() => T} read Its result must survive JSON.
- * @returns {T|undefined}
+ * @param {() => T} read Its result, which may be a promise, must survive JSON.
+ * @returns {Awaited<T>|undefined}
  */
 export function keepInExport(name, read) {
   sources.set(name, read);
@@ -17,6 +17,7 @@ export function keepInExport(name, read) {
 }
 
 /** Returns the data of all views, for the attribute `data-kept` of an export. */
-export function keptData() {
-  return Object.fromEntries([...sources].map(([name, read]) => [name, read()]));
+export async function keptData() {
+  const entries = [...sources].map(async ([name, read]) => [name, await read()]);
+  return Object.fromEntries(await Promise.all(entries));
 }

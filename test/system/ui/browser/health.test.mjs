@@ -87,21 +87,25 @@ test("in a recording, only a finding that lasted until its end is not ended", as
 
 const skip = !process.env.GRAFTD_UI && "an export needs the bundle";
 
-test("an export from any view has the members, and its ended findings are gray", { skip }, async () => {
-  await withHealth(
-    async ({ page, vizor }) => {
-      vizor.updateTimeline({ findings: [{ ...FINDING, to: now.at }] });
-      const path = join(ARTIFACTS, "health-export.html");
-      await (await exportHtml(page)).saveAs(path);
-      const file = await newTab(`file://${path}#view=health`);
-      await waitForText(file.page, "vizor-members", /node2leader.*7.ms/);
-      await waitForText(file.page, ".finding.is-ended", /^Ended: node0 is cut off/);
-      assert.deepEqual(await file.problems(), []);
-      await file.page.close();
-    },
-    { hash: "#view=checks" },
-  );
-});
+test(
+  "an export from any view has the members, and its ended findings are gray",
+  { skip },
+  async () => {
+    await withHealth(
+      async ({ page, vizor }) => {
+        vizor.updateTimeline({ findings: [{ ...FINDING, to: now.at }] });
+        const path = join(ARTIFACTS, "health-export.html");
+        await (await exportHtml(page)).saveAs(path);
+        const file = await newTab(`file://${path}#view=health`);
+        await waitForText(file.page, "vizor-members", /node2leader.*7.ms/);
+        await waitForText(file.page, ".finding.is-ended", /^Ended: node0 is cut off/);
+        assert.deepEqual(await file.problems(), []);
+        await file.page.close();
+      },
+      { hash: "#view=checks" },
+    );
+  },
+);
 
 test("a click, a selection and an open finding survive new data", async () => {
   await withHealth(async ({ page, vizor }) => {
@@ -109,7 +113,10 @@ test("a click, a selection and an open finding survive new data", async () => {
     const update = async () => {
       updates += 1;
       const findings = [{ ...FINDING, count: 100 + updates }];
-      vizor.updateTimeline({ incidents: [{ ...failover, impact: [`Update ${updates}.`] }], findings });
+      vizor.updateTimeline({
+        incidents: [{ ...failover, impact: [`Update ${updates}.`] }],
+        findings,
+      });
       await waitForText(page, `[data-incident="${failover.id}"]`, RegExp(`Update ${updates}\\.`));
     };
     await waitForText(page, "vizor-members", /last minute/);
@@ -150,7 +157,15 @@ test("leadership can be transferred only at present, and while vizor is connecte
     await waitForText(page, "vizor-members", /last minute/);
     assert.equal(await button.count(), 0);
     const next = vizor.events.length;
-    vizor.send({ type: "welcome", version: 1, run: vizor.run, first: 0, next, from: next, writes: true });
+    vizor.send({
+      type: "welcome",
+      version: 1,
+      run: vizor.run,
+      first: 0,
+      next,
+      from: next,
+      writes: true,
+    });
     await button.waitFor();
     await page.click('[data-row="0"]');
     await button.waitFor({ state: "detached" });

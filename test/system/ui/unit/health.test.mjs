@@ -28,8 +28,22 @@ test("a finding is absent before it began, and ongoing only during its episodes"
         .map((then) => (then.ongoing ? `since ${then.since}` : `ended ${then.to}`))
         .join(),
     );
-  assert.deepEqual(statesOf(false), ["", "since 10", "ended 20", "since 40", "ended 50", "ended 50"]);
-  assert.deepEqual(statesOf(true), ["", "since 10", "ended 20", "since 40", "since 40", "since 40"]);
+  assert.deepEqual(statesOf(false), [
+    "",
+    "since 10",
+    "ended 20",
+    "since 40",
+    "ended 50",
+    "ended 50",
+  ]);
+  assert.deepEqual(statesOf(true), [
+    "",
+    "since 10",
+    "ended 20",
+    "since 40",
+    "since 40",
+    "since 40",
+  ]);
 });
 
 test("a member's role is the verdict on it, or else what the events say", () => {
@@ -68,7 +82,9 @@ test("choosing a step of the newest incident does not keep later incidents close
 test("the current step is the last one before a time within the incident", () => {
   const { at } = older.steps[1];
   assert.deepEqual(
-    [0, older.from - 1, at, at + 500, older.to + 1e6].map((time) => asOf.currentStepAt(older, time)),
+    [0, older.from - 1, at, at + 500, older.to + 1e6].map((time) =>
+      asOf.currentStepAt(older, time),
+    ),
     [0, 0, at, at, 0],
   );
 });

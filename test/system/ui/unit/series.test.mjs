@@ -2,7 +2,13 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { formatValue, membersOf, rangeOf, samplesOf, seriesOf } from "../../../../viz/ui/core/series.js";
+import {
+  formatValue,
+  membersOf,
+  rangeOf,
+  samplesOf,
+  seriesOf,
+} from "../../../../viz/ui/core/series.js";
 
 const stat = (node, second, d, run = "a") => ({ node, at: second * 1e6, d, run });
 

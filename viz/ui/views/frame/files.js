@@ -84,7 +84,7 @@ async function exportPage() {
   if (isExport) throw new Error("this is already an export; copy the file instead");
   const read = async (/** @type {string} */ path) => (await fetchOk(path)).text();
   // The data is taken at once, so that all of it describes the same moment.
-  const data = JSON.stringify(keptData());
+  const data = JSON.stringify(await keptData());
   const [events, index, style, script] = await Promise.all([
     newestEvents(),
     read("index.html"),

@@ -73,7 +73,9 @@ const COLUMNS = [
 /** @type {Poll<Reports>} */
 const poll = new Poll(POLL_MS, () => "members");
 // An export can start in any view, so the latest response may be old or missing.
-const exported = keepInExport("members", () => poll.refresh().catch(() => null));
+const exported = keepInExport("members", () =>
+  timeline.file ? null : poll.refresh().catch(() => null),
+);
 
 /**
  * The members share one scale, so that an outlier stands out.
