@@ -80,6 +80,7 @@ const scheduler = createScheduler(draw);
 page.changed = (streamed = false) => scheduler.request(!streamed);
 timeline.onChange = () => page.changed(true);
 timeline.onLogChange = startAfresh;
+store.onNewCluster = startAfresh;
 setInterval(() => page.changed(true), TICK_MS);
 
 initTheme();
@@ -94,6 +95,7 @@ if (isExport) showExport();
 else {
   connection.connect();
   void fetchTimeline();
+  setInterval(() => void connection.checkSilence(), TICK_MS);
   addEventListener("online", () => connection.retryNow());
 }
 root.replaceChildren();

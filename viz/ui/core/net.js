@@ -6,6 +6,8 @@ const BACKOFF_MIN_MS = 250;
 const BACKOFF_MAX_MS = 5000;
 /** A connection without a welcome message after this time is closed and retried. */
 const HANDSHAKE_TIMEOUT_MS = 5000;
+/** After this time without a message, vizor is probed. It has as long again to respond. */
+const SILENCE_MS = 5000;
 
 /** @typedef {import("./types.js").Phase} Phase */
 /** @typedef {(callback: () => void, ms: number) => any} Timer */
@@ -18,6 +20,7 @@ const HANDSHAKE_TIMEOUT_MS = 5000;
  * @property {(message: any) => void} onMessage
  * @property {() => void} onUnreadable Called for a message that is not a JSON object.
  * @property {(phase: Phase) => void} onPhase
+ * @property {() => Promise<boolean>} probe Returns true if vizor responds to an HTTP request.
  * @property {() => number} now ms
  * @property {Timer} setTimer
  */
@@ -32,6 +35,8 @@ export class Connection {
     this.attempt = 0;
     this.lostSince = 0;
     this.waiting = false;
+    /** When the last message arrived in ms, or Infinity while none is expected. */
+    this.heardAt = Infinity;
   }
 
   connect() {
@@ -48,6 +53,7 @@ export class Connection {
     };
     socket.onmessage = (message) => {
       if (attempt !== this.attempt) return;
+      this.heardAt = this.deps.now();
       const parsed = this.#parse(message.data);
       if (parsed?.type === "welcome") {
         if (!this.#checkVersion(parsed)) return;
@@ -65,6 +71,19 @@ export class Connection {
   /** Skips the remaining backoff delay, if any. */
   retryNow() {
     if (this.waiting) this.connect();
+  }
+
+  /** Gives up a connection that hangs. Browsers notice that only after minutes, or never. */
+  async checkSilence() {
+    const { attempt, socket, deps } = this;
+    if (!socket || deps.now() - this.heardAt < SILENCE_MS) return;
+    this.heardAt = Infinity;
+    const responds = await deps.probe();
+    if (responds) this.heardAt = deps.now();
+    else if (this.heardAt === Infinity) {
+      this.#onClose(attempt);
+      socket.close();
+    }
   }
 
   /** Closes the connection and does not reconnect. */
@@ -151,6 +170,11 @@ export function createConnection(listeners, store) {
     onMessage: (message) => listeners.forEach((listener) => listener.receive(message, Date.now())),
     onUnreadable: () => listeners.forEach((listener) => listener.receive({ type: "garbled" }, 0)),
     onPhase: (phase) => listeners.forEach((listener) => listener.setPhase(phase)),
+    probe: () =>
+      fetch("livez", { cache: "no-store", signal: AbortSignal.timeout(SILENCE_MS) }).then(
+        () => true,
+        () => false,
+      ),
     now: Date.now,
     setTimer: (callback, ms) => setTimeout(callback, ms),
   });

@@ -22,6 +22,7 @@ export class Player {
   stop() {
     cancelAnimationFrame(this.#frame);
     this.#hash = "";
+    page.flush();
     page.changed();
   }
 

@@ -9,6 +9,7 @@ import { addHistory, reduce } from "./reduce.js";
 import { Replay, stateOf } from "./replay.js";
 import { PRESENT } from "./schema.js";
 import { source } from "./source.js";
+import { runOf } from "./terms.js";
 import { Rate } from "./time.js";
 import { Timeline } from "./timeline.js";
 
@@ -62,6 +63,8 @@ export class Store {
     this.focus = 0;
     /** Incremented whenever the journal changes in another way than by growing at its end. */
     this.generation = 0;
+    /** Called when another cluster has begun to report. */
+    this.onNewCluster = () => {};
   }
 
   // ---- the stream ----
@@ -72,13 +75,17 @@ export class Store {
    */
   receive(message, now) {
     if (message.type === "garbled") this.unreadable += 1;
+    if (message.type === "events" && this.#startsNewCluster(message.events)) this.onNewCluster();
     const outcome = reduce(this, message);
     if (message.type === "events") {
       // The rate excludes the events that vizor recorded before the connection was made.
       const end = message.from + message.events.length;
       this.rate.add(Math.max(end - Math.max(message.from, this.liveFrom), 0), now);
     }
-    if (outcome === "restarted") this.generation += 1;
+    if (outcome === "restarted") {
+      this.#found = { moment: "", place: NOWHERE };
+      this.generation += 1;
+    }
     if (outcome === "grown") this.#trim(this.isPast ? this.focus : this.journal.end);
     if (message.type === "welcome") {
       this.liveFrom = message.next;
@@ -86,6 +93,16 @@ export class Store {
       this.history.loadFirst(message.next - message.from);
     }
     page.changed(true);
+  }
+
+  /** @param {import("./types.js").ClusterEvent[]} events */
+  #startsNewCluster(events) {
+    const runs = [...this.replay.live.nodes.values()].map(({ run }) => run).filter(Boolean);
+    // An earlier start does not count, because a fresh page would find it again.
+    const starts = events.filter(
+      (event) => event?.type === "node.start" && event.n >= this.liveFrom,
+    );
+    return runs.length > 0 && starts.some((event) => runOf(event) && !runs.includes(runOf(event)));
   }
 
   /**

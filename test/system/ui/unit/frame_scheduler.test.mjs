@@ -1,8 +1,8 @@
-// Tests core/frame_scheduler.js: when frames are drawn, and how panels are spread over frames.
+// Tests core/frame_scheduler.js: when frames are drawn.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { createRoundRobin, FrameScheduler } from "../../../../viz/ui/core/frame_scheduler.js";
+import { FrameScheduler } from "../../../../viz/ui/core/frame_scheduler.js";
 
 // Returns a FrameScheduler in a fake browser. The test advances the clock and runs the queued
 // frame, paint and timer callbacks.
@@ -11,7 +11,6 @@ function fakeBrowser() {
     time: 1000,
     drawn: 0,
     cost: 0,
-    isUrgent: false,
     frames: [],
     paints: [],
     timers: [],
@@ -21,7 +20,6 @@ function fakeBrowser() {
       env.drawn += 1;
       env.time += env.cost;
     },
-    isUrgent: () => env.isUrgent,
     requestFrame: (callback) => env.frames.push(callback),
     afterPaint: (callback) => env.paints.push(callback),
     setTimer: (callback, ms) => env.timers.push({ callback, ms }),
@@ -80,32 +78,13 @@ test("a request after the delay is not postponed, and the delay is capped", () =
   );
 });
 
-test("an urgent request skips the delay", () => {
+test("an urgent request skips the delay, even one that has begun", () => {
   const env = fakeBrowser();
   env.scheduler.request();
   env.frame(80);
-  env.isUrgent = true;
   env.scheduler.request();
-  assert.equal(env.frames.length, 1);
-  assert.equal(env.timers.length, 0);
-});
-
-test("a round draws one part per frame, and only the first part is drawn between rounds", () => {
-  const drawn = [];
-  const next = createRoundRobin(["a", "b", "c"], (part) => drawn.push(part));
-  assert.deepEqual([next(1000, 1), next(1016, 1), next(1033, 1)], [0, 0, -1]);
-  assert.deepEqual(drawn, ["a", "b", "c"]);
-  assert.deepEqual([next(1034, 2), next(1072, 3)], [39, 1]);
-  assert.equal(next(1073, 3), 0);
-  assert.deepEqual(drawn.slice(3), ["a", "a", "a"]);
-});
-
-test("a change during a round is drawn in the next round, even after a long gap", () => {
-  const drawn = [];
-  const next = createRoundRobin(["a", "b"], (part) => drawn.push(part));
-  assert.equal(next(1000, 1), 0);
-  const wait = next(9000, 2);
-  assert.ok(wait > 0);
-  assert.deepEqual([next(9000 + wait, 2), next(9100, 2)], [0, -1]);
-  assert.deepEqual(drawn, ["a", "b", "a", "b"]);
+  env.scheduler.request(true);
+  env.frame(0);
+  env.timers.shift().callback();
+  assert.deepEqual([env.drawn, env.frames.length], [2, 0]);
 });

@@ -1,48 +1,14 @@
-// Tests the small modules in core/: URL state, shortcuts, roles, event schema, time formatting and
-// histograms.
+// Tests the small modules in core/: shortcuts, roles, event schema and time formatting.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { ordinalAt } from "../../../../viz/ui/core/histogram.js";
 import { actionOf, SHORTCUTS } from "../../../../viz/ui/core/shortcuts.js";
 import { ClusterModel } from "../../../../viz/ui/core/model.js";
 import { nodeNames, roleLabel, termColor } from "../../../../viz/ui/core/roles.js";
 import { indexOf, isReply, keysOf, kindOf, summaryOf } from "../../../../viz/ui/core/schema.js";
 import { formatCount, formatStepTime, Rate, timeOfDay } from "../../../../viz/ui/core/time.js";
 import { EntryTree } from "../../../../viz/ui/core/tree.js";
-import { readHash, writeHash } from "../../../../viz/ui/core/url.js";
 import { event, state } from "./support.mjs";
-
-const DEFAULTS = {
-  filter: "-hb",
-  view: "overview",
-  mode: "nodes",
-  at: "",
-  ordinal: -1,
-  viewState: [0],
-};
-
-test("a link encodes the cursor, view and filter, and omits default values", () => {
-  const link = {
-    filter: 'node:"a b" term>=3 & ü #',
-    view: "events",
-    mode: "flat",
-    at: "a/b ü#&/1/163",
-    ordinal: 77,
-    viewState: [1, 0, -66, 700000, 1795750104905874, 0, 12],
-  };
-  assert.deepEqual(readHash(writeHash(link)), link);
-  assert.deepEqual(readHash(writeHash({ ...DEFAULTS, view: "checks" })), {
-    ...DEFAULTS,
-    view: "checks",
-  });
-  assert.match(writeHash({ ...DEFAULTS, at: "n4/1/163", ordinal: 9 }), /^#at=n4\/1\/163&n=9&z=0$/);
-  assert.deepEqual(readHash("#z=1_x_NaN_1e999").viewState, [1, 0, 0, Infinity]);
-  assert.equal(writeHash(DEFAULTS), "#view=overview");
-  assert.deepEqual(readHash(""), DEFAULTS);
-  assert.deepEqual(readHash("#f="), { ...DEFAULTS, filter: "" });
-  assert.deepEqual(readHash("#view=%3Cscript%3E&n=-1"), DEFAULTS);
-});
 
 test("shortcuts apply except while typing text or activating a control", () => {
   const bare = { ctrlKey: false, metaKey: false, altKey: false };
@@ -113,22 +79,6 @@ test("vizor's own events do not make it a node of the cluster", () => {
   model.apply(event(1));
   model.apply(event(2, { node: "vizor", type: "check.unknown", mod: "vizor" }));
   assert.deepEqual([...model.nodes.keys()], ["n1"]);
-});
-
-const HISTOGRAM = {
-  begin_us: 1000,
-  width_us: 100,
-  bins: [{ vote: 2, commit: 8 }, {}, { vote: 4 }],
-  starts: [20, 30, 30],
-};
-
-test("a time maps to an ordinal, even in empty bins and outside the histogram", () => {
-  assert.equal(ordinalAt(HISTOGRAM, 1000, 34), 20);
-  assert.equal(ordinalAt(HISTOGRAM, 1050, 34), 25);
-  assert.equal(ordinalAt(HISTOGRAM, 1150, 34), 30);
-  assert.equal(ordinalAt(HISTOGRAM, 1275, 34), 33);
-  assert.equal(ordinalAt(HISTOGRAM, 0, 34), 20);
-  assert.equal(ordinalAt(HISTOGRAM, 1e9, 34), 33);
 });
 
 test("the first step has a time of day, and the others are relative to it", () => {

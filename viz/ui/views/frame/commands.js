@@ -48,13 +48,14 @@ function escape() {
   else store.select(-1);
 }
 
-/** Returns the address of what the page shows. */
+/** Returns the address of what the page shows. Live panels change too fast for that to be "now". */
 export function pageLink() {
-  return location.href.replace(/#.*/, "") + page.hash;
+  const isPinned = shownView().kind === "panels" && isMoving() && !store.isPast;
+  return location.href.replace(/#.*/, "") + page.href(isPinned ? { at: store.endAt } : {});
 }
 
 async function copyLink() {
-  notify((await copyText(pageLink())) ? "" : "The link could not be copied.");
+  if (!(await copyText(pageLink()))) notify("The link could not be copied.");
 }
 
 /** @type {Record<string, () => unknown>} */

@@ -17,18 +17,28 @@ const COMMAND_US = 1_000_000;
 export function faultMarks(moments) {
   /** @type {Mark[]} */
   const marks = [];
-  /** The kind of the last mark's fault, while it may be incomplete. */
-  let growing = "";
-  let before = new Set();
+  /** The mark of each active fault, and the rules that it had in the previous moment. */
+  let active = /** @type {Map<string, {mark: Mark, rules: Set<string>}>} */ (new Map());
   for (const { at, faults } of moments) {
-    const ids = new Set(faults.map(({ id, nodes }) => `${nodes} ${id}`));
-    const added = faults.find(({ id, nodes }) => !before.has(`${nodes} ${id}`));
-    if (!before.isSubsetOf(ids)) growing = "";
-    before = ids;
-    if (!added) continue;
-    if (added.kind === growing && at - (marks.at(-1)?.at ?? 0) < COMMAND_US) marks.pop();
-    marks.push({ at, icon: "bolt" });
-    growing = added.kind;
+    const before = active;
+    active = new Map();
+    // The IDs of a fault's rules differ only after a dot.
+    for (const [name, all] of Map.groupBy(faults, ({ id }) => id.replace(/\..*/, ""))) {
+      const rules = new Set(all.map(({ nodes, peer, text }) => [nodes, peer, text].join()));
+      const earlier = before.get(name)?.rules ?? new Set();
+      let mark = before.get(name)?.mark;
+      if (!mark || !rules.isSubsetOf(earlier)) {
+        // A later command can use the same ID, for another node or to replace the fault.
+        const isGrowingSplit =
+          earlier.isSubsetOf(rules) && all.every(({ peer }) => peer && peer !== "*");
+        if (mark && (isGrowingSplit || at - mark.at < COMMAND_US)) mark.at = at;
+        else {
+          mark = { at, icon: "bolt" };
+          marks.push(mark);
+        }
+      }
+      active.set(name, { mark, rules });
+    }
   }
   return marks;
 }
