@@ -1,6 +1,5 @@
 // The entry point of the Raft lessons in vizor, which replays each script in a child process.
 
-import { byId } from "./core/dom.js";
 import { ScriptError } from "./lessons/engine.js";
 import { startLessons } from "./lessons/page.js";
 
@@ -17,8 +16,9 @@ async function request(url, options) {
   throw new ScriptError(message, body.line ?? 0);
 }
 
-byId("cluster").hidden = !location.pathname.endsWith(".html");
-startLessons({
+/** @type {import("./lessons/engine.js").Engine} */
+const engine = {
   loadCourse: () => request("api/lessons"),
   runScript: (script) => request("api/lessons/replay", { method: "POST", body: script }),
-});
+};
+startLessons(engine, location.pathname.endsWith(".html"));

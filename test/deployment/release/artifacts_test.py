@@ -59,7 +59,8 @@ def check_contents(libraries):
     for library in libraries:
         assert re.search(rf"^{library['name']} +{library['version']} +\S+$", licenses, re.M), library
     notices = artifact("graftd-lessons-NOTICES.txt").read_text()
-    assert all(name in notices for name in ("Boost", "fmt", "xxHash", "Emscripten", "musl", "libc++")), notices
+    libraries = ("Boost", "fmt", "xxHash", "Preact", "Emscripten", "musl", "libc++")
+    assert all(name in notices for name in libraries), notices
     assert notices in artifact("graftd-lessons.html").read_text()
     with tarfile.open(artifact("graftd-chart-*")) as chart:
         assert {"graftd/Chart.yaml", "graftd/templates/statefulset.yaml"} <= set(chart.getnames())

@@ -3,12 +3,16 @@
 
 import { ApiError, call } from "../console/api.js";
 import { fromText, toText } from "../console/bytes.js";
+import { draftKey, takeDraft } from "./draft.js";
+import { keepInExport } from "./kept.js";
+import { page } from "./page.js";
 import { sanitize } from "./sanitize.js";
-import { store, timeline } from "./shell.js";
+import { timeline } from "./shell.js";
+import { fetchJson } from "./source.js";
 import { postJson } from "./startup_token.js";
 
 const TIMEOUT_S = 3;
-const REQUESTS_SHOWN = 3;
+const REQUESTS_MAX = 200;
 const TEXT_MAX = 24;
 /** The errors of an experiment. Their own messages give advice for an operator. */
 const REASONS = new Map([
@@ -23,60 +27,72 @@ const REASONS = new Map([
  * @property {string} result
  * @property {string} [reason]
  */
-/** @typedef {{at: number, text: string, outcome: Outcome}} Request `at` is in µs. */
+/**
+ * @typedef {object} Request Its times are in µs on vizor's clock, like those of the events.
+ * @property {string} text
+ * @property {number} sentAt
+ * @property {Outcome} outcome
+ * @property {number} [endedAt] When the outcome came.
+ */
+/**
+ * The body of POST /api/command.
+ * @typedef {{action: string, node?: string, nodes?: string[], id?: string, time?: string}} Command
+ */
+
+/** @type {Outcome} */
+const WAITING = { level: "wait", result: "Waiting …" };
 
 class Actions {
-  /** The text that the next request is made from. */
-  draft = "x=1";
-  /** The latest requests, oldest first. @type {Request[]} */
-  requests = [];
+  /** Oldest first. @type {Request[]} */
+  requests = keepInExport("requests", () => this.requestsAt(Infinity)) ?? [];
   /** The outcome of the latest fault command. @type {Outcome|null} */
   command = null;
-
-  get mayWrite() {
-    return timeline.live && timeline.vizor.allowsWrites;
-  }
-
-  /** @param {string} text */
-  setDraft(text) {
-    this.draft = text;
-    store.changed();
-  }
+  /** The bodies of the commands that are running. @type {Set<string>} */
+  #running = new Set();
 
   /**
-   * Writes the draft, and increments its value, so that the next write differs.
-   * @param {string} node Empty for a node with a quorum.
+   * Returns the requests as the client knew them at a time.
+   * @param {number} at µs
+   * @returns {Request[]}
    */
+  requestsAt(at) {
+    return this.requests
+      .filter(({ sentAt }) => sentAt <= at)
+      .map((each) => (at < (each.endedAt ?? Infinity) ? { ...each, outcome: WAITING } : each));
+  }
+
+  /** @param {string} node Empty for a node with a quorum. */
   write(node) {
-    const [key = "", ...rest] = this.draft.split("=");
-    const value = rest.join("=");
-    if (/^\d{1,9}$/.test(value)) this.draft = `${key}=${Number(value) + 1}`;
-    return this.#record(
-      `Write ${sanitize(`${key}=${value}`, TEXT_MAX)}`,
-      node,
-      writeKey(node, key, value),
-    );
+    const { key, value } = takeDraft();
+    const text = `Write ${sanitize(`${key}=${value}`, TEXT_MAX)}`;
+    return this.#record(text, node, writeKey(node, key, value));
   }
 
   /**
-   * Reads the key of the draft.
    * @param {string} node
-   * @param {"linearizable"|"local"} level
+   * @param {string} level "linearizable" or "local".
    */
   read(node, level) {
-    const [key = ""] = this.draft.split("=");
+    const key = draftKey();
     const text = `${level === "local" ? "Local read" : "Read"} of ${sanitize(key, TEXT_MAX)}`;
     return this.#record(text, node, readKey(node, key, level));
   }
 
-  /** @param {Record<string, unknown>} command The body of POST /api/command. */
+  /**
+   * Runs a command, unless the same one is still running.
+   * @param {Command} command
+   */
   async run(command) {
+    const body = JSON.stringify(command);
+    if (this.#running.has(body)) return;
+    this.#running.add(body);
     /** @type {Outcome} */
     const outcome = { level: "wait", result: "Running …" };
     this.command = outcome;
-    store.follow();
+    showPresent();
     Object.assign(outcome, await sendCommand(command));
-    store.changed();
+    this.#running.delete(body);
+    page.changed();
   }
 
   /**
@@ -87,21 +103,33 @@ class Actions {
   async #record(text, node, response) {
     /** @type {Request} */
     const request = {
-      at: store.journal.timeAt(store.journal.end - 1),
       text: node === "" ? text : `${text} at ${sanitize(node, 14)}`,
-      outcome: { level: "wait", result: "Waiting …" },
+      sentAt: timeline.clock,
+      outcome: WAITING,
     };
-    this.requests = [...this.requests, request].slice(-REQUESTS_SHOWN);
-    store.follow();
+    this.requests = [...this.requests, request].slice(-REQUESTS_MAX);
+    showPresent();
     request.outcome = await response;
-    store.changed();
+    page.changed();
+    // timeline.clock can lag by more than a write takes, and would then date an outcome before the
+    // commit. The time at which vizor answers a further request is never too early.
+    request.endedAt = await fetchJson("story?n=0").then(
+      ({ now }) => now.at,
+      () => timeline.clock,
+    );
+    page.changed(true);
   }
 }
 
 export const actions = new Actions();
 
+function showPresent() {
+  page.go({ at: 0 });
+  page.changed();
+}
+
 /**
- * @param {Record<string, unknown>} command
+ * @param {Command} command
  * @returns {Promise<Outcome>}
  */
 async function sendCommand(command) {
@@ -148,7 +176,7 @@ async function writeKey(node, key, value) {
  * Only a local read can return an outdated value.
  * @param {string} node Not empty, because vizor would fall back to a local read without a quorum.
  * @param {string} key
- * @param {"linearizable"|"local"} level
+ * @param {string} level
  * @returns {Promise<Outcome>}
  */
 async function readKey(node, key, level) {

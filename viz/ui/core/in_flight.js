@@ -48,7 +48,7 @@ export function messagesInFlight(store, faults) {
   if (pending.length === 0) return messages;
   /** @type {Map<string, import("./types.js").ClusterEvent>} */
   const ends = new Map();
-  const stop = Math.min(store.paused?.n ?? journal.end, cursorEnd + LOOKAHEAD_EVENTS, journal.end);
+  const stop = Math.min(cursorEnd + LOOKAHEAD_EVENTS, journal.end);
   for (let n = cursorEnd; n < stop; n += 1) {
     const event = journal.event(n);
     if (event?.type !== "msg.recv" && event?.type !== "msg.drop") continue;

@@ -1,5 +1,5 @@
 // Computes the contents of the space–time diagram for an exchange or a time interval: role bars,
-// message arrows and event dots. Uses no DOM; views/spacetime.js paints the result.
+// message arrows and event dots. Uses no DOM; views/overview/spacetime.js shows the result.
 
 import { isReply, ROUTINE } from "./schema.js";
 import { sanitize } from "./sanitize.js";
@@ -64,18 +64,15 @@ const BAD_DOTS = ["log.truncate", "node.stop", "check.violation"];
  * @param {number} from µs
  * @param {number} to µs
  * @param {string[]} names The node of each lane.
+ * @param {number} end The first ordinal that is not shown.
  * @returns {Scene}
  */
-export function buildScene(store, from, to, names) {
-  const { journal } = store;
-  const end = store.paused ? Math.min(store.paused.n, journal.end) : journal.end;
+export function buildScene({ replay, journal }, from, to, names, end) {
   const first = Math.max(journal.atTime(from), journal.first);
   const last = Math.min(journal.atTime(to) + 1, end, first + EVENTS_MAX);
-  const lanes = new Map(names.map((name, i) => [name, i]));
-  /** @type {Scene} */
-  const scene = { arrows: [], bars: [], dots: [], first, last, hiddenHeartbeats: 0 };
-  const builder = new SceneBuilder(scene, lanes, from);
-  builder.begin(store.replay.at(first, journal, 1), first);
+  const builder = new SceneBuilder(names, from, first, last);
+  const { scene } = builder;
+  builder.begin(replay.at(first, journal, 1), first);
   const dense = last - first > ARROWS_MAX * 2;
   const stop = Math.min(last + MARGIN_EVENTS, end);
   for (let n = Math.max(first - MARGIN_EVENTS, journal.first); n < stop; n += 1) {
@@ -101,16 +98,8 @@ export function buildScene(store, from, to, names) {
  */
 export function buildExchangeScene({ replay, journal }, exchange, events, names) {
   const [first = exchange.origin, last = first] = [events[0], events.at(-1)];
-  /** @type {Scene} */
-  const scene = {
-    arrows: [],
-    bars: [],
-    dots: [],
-    first: first.n,
-    last: last.n + 1,
-    hiddenHeartbeats: 0,
-  };
-  const builder = new SceneBuilder(scene, new Map(names.map((name, i) => [name, i])), first.at);
+  const builder = new SceneBuilder(names, first.at, first.n, last.n + 1);
+  const { scene } = builder;
   const content = entryLabel(replay.tree.entries.get(exchange.entry.h), ENTRY_CHARS);
   builder.entry = { index: exchange.entry.i, content };
   exchange.before ??= replay.at(first.n, journal, 1).copy();
@@ -126,13 +115,15 @@ export function buildExchangeScene({ replay, journal }, exchange, events, names)
 /** Fills a Scene from the model at the start of the interval and the events that follow. */
 class SceneBuilder {
   /**
-   * @param {Scene} scene
-   * @param {Map<string, number>} lanes
+   * @param {string[]} names
    * @param {number} from
+   * @param {number} first
+   * @param {number} last
    */
-  constructor(scene, lanes, from) {
-    this.scene = scene;
-    this.lanes = lanes;
+  constructor(names, from, first, last) {
+    /** @type {Scene} */
+    this.scene = { arrows: [], bars: [], dots: [], first, last, hiddenHeartbeats: 0 };
+    this.lanes = new Map(names.map((name, i) => [name, i]));
     this.from = from;
     /** @type {Map<string, Arrow>} */
     this.sent = new Map();

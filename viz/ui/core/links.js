@@ -3,12 +3,23 @@
 /** @typedef {import("./types.js").Fault} Fault */
 
 /**
+ * Returns false for a fault of a process, a disk or the clients' connections, which has no peer
+ * either, but leaves the messages between the nodes alone.
+ * @param {Fault} fault
+ */
+export function isLinkFault({ kind }) {
+  return !["kill", "pause", "disk-full", "clients"].includes(kind);
+}
+
+/**
  * Returns true if `fault` affects the link between two nodes.
  * @param {Fault} fault
  * @param {string} a
  * @param {string} b
  */
-export function affectsLink({ nodes: [node] = [], peer }, a, b) {
+export function affectsLink(fault, a, b) {
+  const { nodes: [node] = [], peer } = fault;
+  if (!isLinkFault(fault)) return false;
   return (node === a && (!peer || peer === b)) || (node === b && (!peer || peer === a));
 }
 

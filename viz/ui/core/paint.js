@@ -1,7 +1,6 @@
-// Helpers for views that paint on a canvas: theme colors, cached element sizes, and a canvas that
+// Helpers for views that paint on a canvas: theme colors, element sizes, and a canvas that
 // matches the display's pixel ratio.
 
-import { el, setAttribute } from "./dom.js";
 import { useLayoutEffect, useRef, useState } from "./html.js";
 
 export const FONT = "13px system-ui, sans-serif";
@@ -50,7 +49,7 @@ export function syncTheme() {
 
 // ---- element sizes ----
 
-/** Returns how much larger the stage is than at 1280×720, like --unit in advanced.css. */
+/** Returns how much larger the stage is than at 1280×720, like --unit in styles/frame.css. */
 export function stageZoom() {
   return Math.min(Math.max(Math.min(innerWidth / 1280, innerHeight / 720), 1), 2);
 }
@@ -77,38 +76,6 @@ export function useSize(ref) {
     measure();
     return () => resizes.disconnect();
   }, [ref]);
-  return size;
-}
-
-/** @type {WeakMap<Element, Size>} */
-const sizes = new WeakMap();
-/** @type {ResizeObserver|undefined} */
-let observer;
-
-/** `notify` is called when an element measured by sizeOf() changes its size. */
-export const resizeHook = { notify: () => {} };
-
-/**
- * Returns the element's size as of the last frame. Reading it from the element during drawing would
- * force a synchronous layout.
- * @param {Element} element
- * @returns {Size} Zero while the element is not displayed.
- */
-export function sizeOf(element) {
-  const cached = sizes.get(element);
-  if (cached) return cached;
-  observer ??= new ResizeObserver((changes) => {
-    for (const { target } of changes) measure(target);
-    resizeHook.notify();
-  });
-  observer.observe(element);
-  return measure(element);
-}
-
-/** @param {Element} element */
-function measure(element) {
-  const size = { width: element.clientWidth, height: element.clientHeight };
-  sizes.set(element, size);
   return size;
 }
 
@@ -147,46 +114,6 @@ export function useCanvas(paint, inputs) {
     inputs && [...inputs, size, zoom, ratio, isDark],
   );
   return ref;
-}
-
-/** A canvas that fills its enclosing box. */
-export class CanvasBox {
-  /** @param {string} label The description for screen readers. */
-  constructor(label) {
-    this.canvas = el("canvas", { role: "img", "aria-label": label });
-    this.box = el("div", { class: "picture" }, this.canvas);
-    /** The size in the units of the context, each of which is `zoom` pixels. */
-    this.width = 0;
-    this.height = 0;
-    this.zoom = 1;
-  }
-
-  /** @param {string} label */
-  describe(label) {
-    setAttribute(this.canvas, "aria-label", label);
-  }
-
-  /**
-   * Resizes and clears the canvas.
-   * @returns {CanvasRenderingContext2D|null} Null if the box is too small to paint in.
-   */
-  begin() {
-    syncTheme();
-    const zoom = stageZoom();
-    const ratio = Math.min(devicePixelRatio || 1, 3) * zoom;
-    const { width, height } = sizeOf(this.box);
-    Object.assign(this, { width: width / zoom, height: height / zoom, zoom });
-    const context = this.canvas.getContext("2d");
-    if (this.width < 20 || this.height < 20 || !context) return null;
-    const [w, h] = [Math.round(this.width * ratio), Math.round(this.height * ratio)];
-    if (this.canvas.width !== w) this.canvas.width = w;
-    if (this.canvas.height !== h) this.canvas.height = h;
-    context.setTransform(ratio, 0, 0, ratio, 0, 0);
-    context.clearRect(0, 0, this.width, this.height);
-    // Setting the font forces a style recalculation even if the value is unchanged.
-    if (context.font !== FONT) context.font = FONT;
-    return context;
-  }
 }
 
 /**

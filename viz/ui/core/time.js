@@ -9,6 +9,15 @@ export function formatCount(value) {
 }
 
 /**
+ * Returns "1 message" or "1,200 messages".
+ * @param {number} count
+ * @param {string} noun Its plural ends in "s".
+ */
+export function countOf(count, noun) {
+  return `${formatCount(count)} ${noun}${count === 1 ? "" : "s"}`;
+}
+
+/**
  * @param {number} value
  * @param {number} low
  * @param {number} high Takes precedence if it is less than `low`.

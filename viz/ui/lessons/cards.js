@@ -1,186 +1,149 @@
 // The card of the chosen message or server. Each of its buttons runs one command.
 
-import { delegateClick, el, muted, smallButton } from "../core/dom.js";
+import { draftKey, takeDraft } from "../core/draft.js";
+import { h, muted, smallButton, useLayoutEffect, useRef } from "../core/html.js";
 import { sanitize } from "../core/sanitize.js";
+import { draftInput } from "../views/stage/parts.js";
 import { isVoter } from "./ring.js";
 
+/** @typedef {import("../core/html.js").Children} Children */
 /** @typedef {import("./types.js").State} State */
-/** @typedef {import("./types.js").Server} Server */
-
+/** @typedef {(command: string) => void} Run */
 /**
- * @param {string} label
- * @param {string} command
- * @param {Record<string, string|boolean>} [attributes]
+ * @typedef {object} Contents
+ * @property {string} title
+ * @property {string} details
+ * @property {(string|number)[][]} fields
+ * @property {string} [summary]
+ * @property {Children} buttons
  */
-function commandButton(label, command, attributes = {}) {
-  return el("button", { type: "button", "data-command": command, ...attributes }, label);
-}
+/**
+ * @typedef {object} Props
+ * @property {State} state
+ * @property {import("./stage.js").Choice} choice
+ * @property {boolean} isPresent False for an earlier round, on which no command can act.
+ * @property {Run} run
+ * @property {() => void} close
+ */
 
-/** @param {(string|number)[][]} fields */
-function fieldList(fields) {
-  return el(
-    "dl",
-    {},
-    ...fields.map(([name, value]) =>
-      el("div", {}, el("dt", {}, name), el("dd", {}, sanitize(value, 120))),
-    ),
+/** @param {Props} props */
+export function Card({ state, choice, isPresent, run, close }) {
+  const ref = useRef(/** @type {HTMLDivElement|null} */ (null));
+  useLayoutEffect(() => {
+    const first = /** @type {"button"} */ (isPresent ? ".buttons button" : "button");
+    ref.current?.querySelector(first)?.focus();
+  }, []);
+  const contents = (choice.kind === "server" ? serverCard : messageCard)(choice.name, state, run);
+  if (!contents) return null;
+  const { title, details, fields, summary, buttons } = contents;
+  const list = fields.map(([name, value]) =>
+    h("div", {}, h("dt", {}, name), h("dd", {}, sanitize(value, 120))),
+  );
+  const head = [h("h2", {}, title), muted(details), smallButton("×", "close", close)];
+  return h(
+    "div",
+    { ref, class: "card", role: "group", "aria-label": "card" },
+    h("div", { class: "card-head" }, head),
+    h("dl", {}, list),
+    summary !== undefined && h("p", {}, summary),
+    isPresent ? buttons : h("p", { class: "muted" }, "To act, go to the last round of this step."),
   );
 }
 
-export class Cards {
-  /**
-   * @param {(command: string) => void} onCommand
-   * @param {() => void} onClose
-   */
-  constructor(onCommand, onClose) {
-    this.onCommand = onCommand;
-    /** @type {import("./stage.js").Choice|null} */
-    this.shown = null;
-    this.close = smallButton("×", "close", onClose);
-    this.draft = el("input", {
-      "aria-label": "key=value",
-      title: "a key and a value without spaces, such as x=1",
-    });
-    Object.assign(this.draft, {
-      value: "x=1",
-      required: true,
-      pattern: "[^=\\s]+(=\\S*)?",
-      spellcheck: false,
-      autocapitalize: "off",
-    });
-    this.element = el("div", { class: "card", role: "group", "aria-label": "card", hidden: true });
-    delegateClick(this.element, "data-command", onCommand);
-  }
+/**
+ * @param {Run} run
+ * @param {string} label
+ * @param {string} command
+ * @param {{class?: string, "aria-label"?: string}} [props]
+ */
+function button(run, label, command, props) {
+  return h("button", { ...props, onClick: () => run(command) }, label);
+}
 
-  focus() {
-    (this.element.querySelector(/** @type {"button"} */ ("[data-command]")) ?? this.close).focus();
-  }
+/** @param {...Children} children */
+function row(...children) {
+  return h("div", { class: "buttons" }, ...children);
+}
 
-  /**
-   * @param {State} state
-   * @param {import("./stage.js").Choice|null} chosen
-   * @param {boolean} isPresent False for an earlier round, on which no command can act.
-   */
-  draw(state, chosen, isPresent) {
-    if (chosen === this.shown) return;
-    this.shown = chosen;
-    const isChosen = (/** @type {{name: string}} */ { name }) => name === chosen?.name;
-    const message = chosen?.kind === "message" ? state.messages.find(isChosen) : undefined;
-    const server = chosen?.kind === "server" ? state.servers.find(isChosen) : undefined;
-    this.element.hidden = !chosen;
-    this.element.replaceChildren(
-      ...(message ? this.#describeMessage(message) : []),
-      ...(server ? this.#describeServer(server, state) : []),
-    );
-    if (isPresent) return;
-    for (const buttons of this.element.querySelectorAll(".buttons")) buttons.remove();
-    this.element.append(el("p", { class: "muted" }, "To act, go to the last round of this step."));
-  }
+/** @type {(name: string, state: State, run: Run) => Contents|null} */
+function messageCard(name, { messages }, run) {
+  const message = messages.find((each) => each.name === name);
+  if (!message) return null;
+  const buttons = row(
+    button(run, "Deliver", `deliver ${name}`, { class: "primary" }),
+    button(run, "Drop", `drop ${name}`),
+    button(run, "Duplicate", `duplicate ${name}`),
+  );
+  return { ...message, details: `${message.from} → ${message.to} · ${name}`, buttons };
+}
 
-  /**
-   * @param {string} title
-   * @param {string} details
-   */
-  #head(title, details) {
-    return el("div", { class: "card-head" }, el("h2", {}, title), muted(details), this.close);
+/** @type {(name: string, state: State, run: Run) => Contents|null} */
+function serverCard(name, state, run) {
+  const server = state.servers.find((each) => each.name === name);
+  if (!server) return null;
+  const { role, term, vote, commit = 0, store = [] } = server;
+  const fields = [
+    ["currentTerm", term],
+    ["votedFor", vote || "nobody"],
+  ];
+  const links = linkRow(name, state, run);
+  if (role === "down") {
+    const buttons = [row(button(run, "Restart", `start ${name}`)), links];
+    return { title: name, details: "down; this is on its disk", fields, buttons };
   }
+  fields.push(["commitIndex", commit], ["applied", store.join(" ") || "no keys"]);
+  const timer = role === "leader" ? "Fire heartbeat timer" : "Fire election timer";
+  const own = row(
+    isVoter(server) && button(run, timer, `timeout ${name}`),
+    button(run, "Crash", `crash ${name}`),
+  );
+  return { title: name, details: role, fields, buttons: [own, links, requestRow(name, run)] };
+}
 
-  /** @param {import("./types.js").Message} message */
-  #describeMessage({ name, from, to, title, fields, summary }) {
-    return [
-      this.#head(title, `${from} → ${to} · ${name}`),
-      fieldList(fields),
-      el("p", {}, summary),
-      el(
-        "div",
-        { class: "buttons" },
-        commandButton("Deliver", `deliver ${name}`, { class: "primary" }),
-        commandButton("Drop", `drop ${name}`),
-        commandButton("Duplicate", `duplicate ${name}`),
-      ),
-    ];
-  }
+/** @type {(name: string, state: State, run: Run) => Children} */
+function linkRow(name, { servers, cuts }, run) {
+  const peers = servers.map((each) => each.name).filter((peer) => peer !== name);
+  const isCut = (/** @type {string} */ peer) =>
+    cuts.some((cut) => cut.includes(name) && cut.includes(peer));
+  const toggles = peers.map((peer) => {
+    const verb = isCut(peer) ? "heal" : "cut";
+    const props = {
+      class: isCut(peer) ? "is-cut" : "",
+      "aria-label": `${verb} the link to ${peer}`,
+    };
+    return button(run, peer, `${verb} ${name} ${peer}`, props);
+  });
+  return row(
+    muted("Links"),
+    toggles,
+    !peers.every(isCut) && button(run, "Cut off", `cut ${name}`),
+    peers.some(isCut) && button(run, "Reconnect", `heal ${name}`),
+  );
+}
 
-  /**
-   * @param {Server} server
-   * @param {State} state
-   */
-  #describeServer(server, { servers, cuts }) {
-    const { name, role, term, vote, commit = 0, store = [] } = server;
-    const fields = [
-      ["currentTerm", term],
-      ["votedFor", vote || "nobody"],
-    ];
-    const peers = servers.map((each) => each.name).filter((peer) => peer !== name);
-    const isCut = (/** @type {string} */ peer) =>
-      cuts.some((cut) => cut.includes(name) && cut.includes(peer));
-    const links = el(
-      "div",
-      { class: "buttons" },
-      muted("Links"),
-      ...peers.map((peer) =>
-        commandButton(peer, `${isCut(peer) ? "heal" : "cut"} ${name} ${peer}`, {
-          class: isCut(peer) ? "is-cut" : "",
-          "aria-label": `${isCut(peer) ? "heal" : "cut"} the link to ${peer}`,
-        }),
-      ),
-      !peers.every(isCut) && commandButton("Cut off", `cut ${name}`),
-      peers.some(isCut) && commandButton("Reconnect", `heal ${name}`),
-    );
-    if (role === "down") {
-      return [
-        this.#head(name, "down; this is on its disk"),
-        fieldList(fields),
-        el("div", { class: "buttons" }, commandButton("Restart", `start ${name}`)),
-        links,
-      ];
-    }
-    fields.push(["commitIndex", commit], ["applied", store.join(" ") || "no keys"]);
-    const timer = role === "leader" ? "Fire heartbeat timer" : "Fire election timer";
-    return [
-      this.#head(name, role),
-      fieldList(fields),
-      el(
-        "div",
-        { class: "buttons" },
-        isVoter(server) && commandButton(timer, `timeout ${name}`),
-        commandButton("Crash", `crash ${name}`),
-      ),
-      links,
-      this.#makeRequestRow(name),
-    ];
-  }
-
-  /** @param {string} name */
-  #makeRequestRow(name) {
-    const row = el(
-      "div",
-      { class: "buttons request" },
-      this.draft,
-      el("button", { "data-verb": "put" }, "Write"),
-      el("button", { "data-verb": "get", title: "a linearizable read" }, "Read"),
-      el("button", { "data-verb": "local_get", title: "this server’s own copy" }, "Local read"),
-    );
-    delegateClick(row, "data-verb", (verb) => this.#request(verb, name));
-    row.addEventListener("keydown", (event) => {
-      if (event.key !== "Enter" || event.target !== this.draft) return;
-      event.preventDefault(); // The key would press the server's button, which gets the focus.
-      this.#request("put", name);
-    });
-    return row;
-  }
-
-  /**
-   * @param {string} verb
-   * @param {string} name
-   */
-  #request(verb, name) {
-    if (!this.draft.reportValidity()) return;
-    const [key = "", ...rest] = this.draft.value.split("=");
-    const value = rest.join("=");
-    if (verb !== "put") return this.onCommand(`${verb} ${name} ${key}`);
-    // The next write differs, so that a read shows which one it has seen.
-    if (/^\d{1,9}$/.test(value)) this.draft.value = `${key}=${Number(value) + 1}`;
-    this.onCommand(`put ${name} ${key}=${value}`);
-  }
+/**
+ * The row is no form, because the frame of a course site may forbid forms.
+ * @type {(name: string, run: Run) => Children}
+ */
+function requestRow(name, run) {
+  const request = (/** @type {string} */ verb) => () => {
+    if (!document.querySelector(/** @type {"input"} */ (".card input"))?.reportValidity()) return;
+    if (verb !== "put") return run(`${verb} ${name} ${draftKey()}`);
+    const { key, value } = takeDraft();
+    run(`put ${name} ${key}=${value}`);
+  };
+  const onKeyDown = (/** @type {KeyboardEvent} */ event) => {
+    if (event.key !== "Enter") return;
+    event.preventDefault(); // The key would press the server's button, which gets the focus.
+    request("put")();
+  };
+  const title = "a key and a value without spaces, such as x=1";
+  return h(
+    "div",
+    { class: "buttons request" },
+    draftInput({ title, pattern: "[^=\\s]+(=\\S*)?", onKeyDown }),
+    h("button", { onClick: request("put") }, "Write"),
+    h("button", { onClick: request("get"), title: "a linearizable read" }, "Read"),
+    h("button", { onClick: request("local_get"), title: "this server’s own copy" }, "Local read"),
+  );
 }

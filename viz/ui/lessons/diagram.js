@@ -1,10 +1,12 @@
 // The message diagram of a lesson. Most steps take no time, so it shows only what came first.
 
-import { el, setText, smallButton } from "../core/dom.js";
-import { CanvasBox } from "../core/paint.js";
+import { h, panelHead, useMemo, useRef, useState } from "../core/html.js";
+import { stageZoom, useCanvas, useSize } from "../core/paint.js";
 import { isReply } from "../core/schema.js";
 import { clamp } from "../core/time.js";
-import { laneHeights, LEFT, paintScene } from "../views/spacetime_paint.js";
+import { pagerButton } from "../views/stage/parts.js";
+import { LEFT, paintScene } from "../views/stage/spacetime_paint.js";
+import { useStateOf } from "./state.js";
 
 /** The width of a message that arrives at once. It is the unit of the horizontal axis. */
 const HOP_PX = { min: 62, max: 140 };
@@ -89,88 +91,71 @@ function buildScene(items, names) {
   return { scene, end: Math.max(end + 0.5, ...scene.arrows.map(({ endAt }) => endAt)) };
 }
 
-export class Diagram {
-  /**
-   * @param {import("./rounds.js").Rounds} rounds
-   * @param {() => void} onChange
-   */
-  constructor(rounds, onChange) {
-    this.rounds = rounds;
-    /** @type {import("./types.js").State|undefined} */
-    this.state = undefined;
-    this.showsEarlier = false;
-    /** How many hops the student has paged back from the end. */
-    this.offset = 0;
-    this.picture = new CanvasBox("message diagram");
-    const pageBy = (/** @type {number} */ hops) => () => {
-      this.offset += hops;
-      onChange();
-    };
-    this.earlier = smallButton("‹", "earlier messages", pageBy(3));
-    this.later = smallButton("›", "later messages", pageBy(-3));
-    this.pager = el("span", { class: "pager" }, this.earlier, this.later);
-    this.title = el("h2");
-    this.toggle = el("button", { class: "tail toggle" });
-    this.toggle.addEventListener("click", () => {
-      this.showsEarlier = !this.showsEarlier;
-      onChange();
-    });
-    this.element = el(
-      "div",
-      { class: "diagram" },
-      el("div", { class: "panel-head" }, this.title, this.toggle, this.pager),
-      this.picture.box,
-    );
-  }
+/** @param {import("./stage.js").Shown & {isAtEnd: boolean}} props */
+export function Diagram({ replay, moment, isAtEnd }) {
+  const box = useRef(/** @type {HTMLDivElement|null} */ (null));
+  const room = useSize(box).width / stageZoom() - LEFT - 8;
+  const [showsEarlier, setShowsEarlier] = useState(false);
+  /** How many hops the student has paged back from the end. */
+  const paged = useStateOf(moment.state, 0);
+  const names = moment.state.servers.map(({ name }) => name);
+  const [whole, { scene, end }] = useMemo(() => {
+    const items = showsEarlier ? replay.diagram : itemsOfStep(replay.diagram);
+    const played = items.filter(({ round }) => isAtEnd || round <= moment.round);
+    return [buildScene(items, names), buildScene(played, names)];
+  }, [moment, showsEarlier]);
+  // The scale fits the whole step, so that it does not change in each round.
+  const hopPx = clamp(room / whole.end, HOP_PX.min, HOP_PX.max);
+  const span = room / hopPx + 0.01;
+  const latestStart = Math.max(end - span, 0);
+  const offset = clamp(paged.value, 0, latestStart);
+  const start = latestStart - offset;
+  const ref = useCanvas(
+    (context, picture) => {
+      const shown = cutOut(scene, start, start + span);
+      const lanes = { names, halted: [], boundaries: [] };
+      const axis = (/** @type {number} */ at) => LEFT + (at - start) * hopPx;
+      const cursor = { cursorEnd: Infinity, chain: [] };
+      const { texts } = paintScene(context, shown, lanes, axis, picture, cursor);
+      context.canvas.ariaLabel = `message diagram of ${names.length} servers: ${texts.join("; ")}`;
+    },
+    [scene, start, room],
+  );
+  const toggle = h(
+    "button",
+    { class: "tail toggle", onClick: () => setShowsEarlier(!showsEarlier) },
+    showsEarlier ? "Hide earlier ones" : "Show earlier ones",
+  );
+  const pager = h(
+    "span",
+    { class: "pager", hidden: latestStart === 0 },
+    pagerButton("‹", "earlier messages", start > 0, () => paged.set(offset + 3)),
+    pagerButton("›", "later messages", offset > 0, () => paged.set(offset - 3)),
+  );
+  const canvas = h("canvas", { ref, role: "img", "aria-label": "message diagram" });
+  return h(
+    "div",
+    { class: "diagram" },
+    panelHead(showsEarlier ? "All messages" : "Messages of this step", toggle, pager),
+    h("div", { ref: box, class: "picture" }, canvas),
+  );
+}
 
-  draw() {
-    const { replay, moment, isAtEnd } = this.rounds;
-    if (moment?.state !== this.state) this.offset = 0;
-    this.state = moment?.state;
-    setText(this.title, this.showsEarlier ? "All messages" : "Messages of this step");
-    setText(this.toggle, this.showsEarlier ? "Hide earlier ones" : "Show earlier ones");
-    const context = this.picture.begin();
-    if (!context || !replay || !moment) return;
-    const names = moment.state.servers.map(({ name }) => name);
-    const items = this.showsEarlier ? replay.diagram : itemsOfStep(replay.diagram);
-    // The scale fits the whole step, so that it does not change in each round.
-    const room = this.picture.width - LEFT - 8;
-    const hopPx = clamp(room / buildScene(items, names).end, HOP_PX.min, HOP_PX.max);
-    const { scene, end } = buildScene(
-      items.filter(({ round }) => isAtEnd || round <= moment.round),
-      names,
-    );
-    const span = room / hopPx + 0.01;
-    const latestStart = Math.max(end - span, 0);
-    this.offset = clamp(this.offset, 0, latestStart);
-    const start = latestStart - this.offset;
-    this.pager.hidden = latestStart === 0;
-    this.earlier.disabled = start === 0;
-    this.later.disabled = this.offset === 0;
-    const isShown = (/** @type {number} */ at) => at >= start && at <= start + span;
-    const shown = {
-      bars: scene.bars
-        .map((bar) => ({ ...bar, to: Math.min(bar.to, start + span) }))
-        .filter(({ from }) => from <= start + span),
-      dots: scene.dots.filter(({ at }) => isShown(at)),
-      arrows: scene.arrows
-        .filter(({ sentAt, endAt }) => endAt >= start && sentAt <= start + span)
-        .map((arrow) => (isShown(arrow.sentAt + 0.5) ? arrow : { ...arrow, label: "" })),
-    };
-    const lanes = {
-      names,
-      halted: [],
-      boundaries: [],
-      yOf: laneHeights(names.length, this.picture),
-    };
-    const { texts } = paintScene(
-      context,
-      shown,
-      lanes,
-      (at) => LEFT + (at - start) * hopPx,
-      this.picture,
-      { cursorEnd: Infinity, chain: [] },
-    );
-    this.picture.describe(`message diagram of ${names.length} servers: ${texts.join("; ")}`);
-  }
+/**
+ * Returns the part of a scene between two positions.
+ * @param {Pick<Scene, "arrows"|"bars"|"dots">} scene
+ * @param {number} start
+ * @param {number} end
+ */
+function cutOut({ arrows, bars, dots }, start, end) {
+  const isShown = (/** @type {number} */ at) => at >= start && at <= end;
+  return {
+    bars: bars
+      .filter(({ from }) => from <= end)
+      .map((bar) => ({ ...bar, to: Math.min(bar.to, end) })),
+    dots: dots.filter(({ at }) => isShown(at)),
+    arrows: arrows
+      .filter(({ sentAt, endAt }) => endAt >= start && sentAt <= end)
+      .map((arrow) => (isShown(arrow.sentAt + 0.5) ? arrow : { ...arrow, label: "" })),
+  };
 }

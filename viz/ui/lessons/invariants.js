@@ -1,6 +1,7 @@
 // The result of the invariant checks in the header, and the dialog that lists each of them.
 
-import { createDialog, el, icon, muted, setAttribute } from "../core/dom.js";
+import { openDialog } from "../core/dialogs.js";
+import { h, icon, muted } from "../core/html.js";
 import { sanitize } from "../core/sanitize.js";
 
 /** @type {Record<string, string>} */
@@ -11,46 +12,28 @@ const VERDICTS = {
   unknown: "cannot be decided from this history",
 };
 
-export class Invariants {
-  /** @param {HTMLElement} button */
-  constructor(button) {
-    this.button = button;
-    this.list = el("ul");
-    const dialog = createDialog(
-      "Invariants",
-      el(
-        "p",
-        {},
-        "An invariant is a rule that must always hold. After each step, these are checked " +
-          "against all that has happened, except for local reads and for logs that a script " +
-          "has made up.",
-      ),
-      this.list,
-    );
-    document.body.append(dialog);
-    button.addEventListener("click", () => dialog.showModal());
-  }
+const EXPLANATION =
+  "An invariant is a rule that must always hold. After each step, these are checked against all " +
+  "that has happened, except for local reads and for logs that a script has made up.";
 
-  /** @param {import("./types.js").Replay|null} replay */
-  draw(replay) {
-    const { checks = [] } = replay ?? {};
-    const broken = checks.find(({ verdict }) => verdict === "violated");
-    this.button.hidden = !replay;
-    setAttribute(this.button, "class", broken ? "level-bad" : "level-ok");
-    this.button.replaceChildren(
-      icon(broken ? "warn" : "check"),
-      broken ? `${broken.title} is broken` : "No invariant is broken",
-    );
-    this.list.replaceChildren(
-      ...checks.map(({ title, verdict, violation }) =>
-        el(
-          "li",
-          { class: verdict === "violated" ? "level-bad" : null },
-          el("b", {}, title),
-          ` ${VERDICTS[verdict]}. `,
-          muted(sanitize(violation, 300)),
-        ),
-      ),
-    );
-  }
+/** @param {import("./session.js").Session} session */
+export function invariantsButton(session) {
+  const broken = session.replay?.checks.find(({ verdict }) => verdict === "violated");
+  const onClick = () =>
+    openDialog("Invariants", () => [
+      h("p", {}, EXPLANATION),
+      h("ul", {}, session.replay?.checks.map(describeCheck)),
+    ]);
+  return h(
+    "button",
+    { id: "invariants", class: broken ? "level-bad" : "level-ok", onClick },
+    icon(broken ? "warn" : "check"),
+    broken ? `${broken.title} is broken` : "No invariant is broken",
+  );
+}
+
+/** @param {import("./types.js").Replay["checks"][0]} check */
+function describeCheck({ title, verdict, violation }) {
+  const parts = [h("b", {}, title), ` ${VERDICTS[verdict]}. `, muted(sanitize(violation, 300))];
+  return h("li", { class: verdict === "violated" ? "level-bad" : "" }, parts);
 }

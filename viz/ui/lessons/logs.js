@@ -1,11 +1,13 @@
 // The logs of a lesson's servers, with what the leader knows about each of them.
 
-import { el, muted, panelHead, setAttribute, setText, smallButton } from "../core/dom.js";
-import { FONT, sizeOf, stageZoom } from "../core/paint.js";
+import { h, muted, panelHead, useRef } from "../core/html.js";
+import { FONT, stageZoom, useSize } from "../core/paint.js";
 import { termColor } from "../core/roles.js";
 import { sanitize } from "../core/sanitize.js";
 import { clamp } from "../core/time.js";
-import { drawCell, legendItem, LogTable } from "../views/log_table.js";
+import { legendItem, LogTable } from "../views/stage/log_table.js";
+import { classes, pagerButton } from "../views/stage/parts.js";
+import { useStateOf } from "./state.js";
 
 const NAME_PX = 48;
 /** The width that a cell needs for its term, and beside its label. */
@@ -31,118 +33,79 @@ const NARROW = {
   termPx: 0,
 };
 
-export class Logs {
-  /**
-   * @param {import("./rounds.js").Rounds} rounds
-   * @param {() => void} onChange
-   */
-  constructor(rounds, onChange) {
-    this.rounds = rounds;
-    /** @type {import("./types.js").Replay|null} */
-    this.replay = null;
-    /** How many indexes the student has paged back from the end. */
-    this.offset = 0;
-    this.table = new LogTable();
-    const pageBy = (/** @type {number} */ distance) => () => {
-      this.offset += distance;
-      onChange();
-    };
-    this.earlier = smallButton("‹", "earlier indexes", pageBy(COLUMNS_MIN));
-    this.later = smallButton("›", "later indexes", pageBy(-COLUMNS_MIN));
-    this.pager = el("span", { class: "tail" }, this.earlier, this.later);
-    this.knower = muted();
-    this.progress = el(
+/** @param {import("./stage.js").Shown} props */
+export function Logs({ replay, moment }) {
+  const { servers } = moment.state;
+  const ref = useRef(/** @type {HTMLDivElement|null} */ (null));
+  const room = useSize(ref).width / stageZoom() - NAME_PX;
+  /** How many indexes the student has paged back from the end. */
+  const paged = useStateOf(replay, 0);
+  // The columns also fit the end of the step, so that they do not move in each round.
+  const { style, first, offset, widths } = layOut(
+    [...servers, ...replay.servers],
+    room,
+    paged.value,
+  );
+  const [leader] = servers.filter(({ role }) => role === "leader").sort((a, b) => b.term - a.term);
+  const rows = servers.map((server) => {
+    const { name, role, is_removed: isRemoved } = server;
+    const { match = 0, next = 0 } = leader?.progress?.[name] ?? {};
+    const cells = widths.map((_, column) => {
+      const index = first + column;
+      const cell = describeCell(server, index, style.labelOf);
+      return {
+        ...cell,
+        marks: classes({ match: index === match, next: index === next }, cell.marks),
+      };
+    });
+    const marks = { leads: role === "leader", halted: role === "down", "is-removed": isRemoved };
+    return { name, marks: classes(marks), cells };
+  });
+  const legend = [legendItem("solid", "known to be committed"), legendItem("dashed", "not yet")];
+  const pager = h(
+    "span",
+    { class: "tail", hidden: first === 1 && offset === 0 },
+    pagerButton("‹", "earlier indexes", first > 1, () => paged.set(offset + COLUMNS_MIN)),
+    pagerButton("›", "later indexes", offset > 0, () => paged.set(offset - COLUMNS_MIN)),
+  );
+  return h(
+    "div",
+    { ref, class: "logs" },
+    panelHead("Logs", h("span", { class: "key" }, legend), pager),
+    h(LogTable, { rows, first, widths, cellStyle: style.name }),
+    h(
       "p",
-      { class: "key progress" },
-      this.knower,
+      { class: classes({ empty: !leader }, "key progress") },
+      muted(`${leader?.name}:`),
       legendItem("match", "confirmed (matchIndex)"),
       legendItem("next", "to send (nextIndex)"),
-    );
-    this.element = el(
-      "div",
-      { class: "logs" },
-      panelHead(
-        "Logs",
-        el(
-          "span",
-          { class: "key" },
-          legendItem("solid", "known to be committed"),
-          legendItem("dashed", "not yet"),
-        ),
-        this.pager,
-      ),
-      this.table.element,
-      this.progress,
-    );
-  }
-
-  draw() {
-    const { replay, moment } = this.rounds;
-    if (replay !== this.replay) this.offset = 0;
-    this.replay = replay;
-    if (!replay || !moment) return;
-    const { servers } = moment.state;
-    // The columns also fit the end of the step, so that they do not move in each round.
-    const { first, labelOf } = this.#layOut(servers, [...servers, ...replay.servers]);
-    const [leader] = servers
-      .filter(({ role }) => role === "leader")
-      .sort((a, b) => b.term - a.term);
-    setText(this.knower, `${leader?.name}:`);
-    this.progress.classList.toggle("empty", !leader);
-    servers.forEach((server, position) => {
-      const row = this.table.rows[position];
-      if (!row) return;
-      setAttribute(row.element, "class", { leader: "leads", down: "halted" }[server.role] ?? null);
-      row.element.classList.toggle("is-removed", server.is_removed);
-      const { match = 0, next = 0 } = leader?.progress?.[server.name] ?? {};
-      row.cells.forEach((cell, column) => {
-        const index = first + column;
-        const content = describeCell(server, index, labelOf);
-        if (index === match) content.marks.push("match");
-        if (index === next) content.marks.push("next");
-        drawCell(cell, content);
-      });
-    });
-  }
-
-  /**
-   * Creates the rows and columns. Returns the first index, and the function that labels an entry.
-   * @param {Server[]} shown
-   * @param {Server[]} measured
-   */
-  #layOut(shown, measured) {
-    const room = sizeOf(this.element).width / stageZoom() - NAME_PX;
-    // The column after the last entry has the mark of nextIndex.
-    const end = Math.max(
-      ...measured.map(({ base, entries }) => base + entries.length + 1),
-      COLUMNS_MIN,
-    );
-    const style =
-      [WIDE, STACKED].find((each) => fitColumns(measured, end, room, each).length === end) ??
-      NARROW;
-    const startCount = fitColumns(
-      measured,
-      Math.min(end, Math.floor(room / CELL_PX.term)),
-      room,
-      style,
-    ).length;
-    this.offset = clamp(this.offset, 0, end - Math.max(startCount, 1));
-    const widths = fitColumns(measured, end - this.offset, room, style);
-    const first = end - this.offset - widths.length + 1;
-    this.pager.hidden = widths.length === end;
-    this.earlier.disabled = first === 1;
-    this.later.disabled = this.offset === 0;
-    this.table.layOut([shown.map(({ name }) => name)], widths.length, first);
-    setAttribute(this.table.element, "data-cells", style.name);
-    const spare = (room - widths.reduce((a, b) => a + b, 0)) / widths.length;
-    this.table.heads.forEach((head, i) => {
-      head.style.width = `${(100 * ((widths[i] ?? 0) + spare)) / (room + NAME_PX)}%`;
-    });
-    return { first, labelOf: style.labelOf };
-  }
+    ),
+  );
 }
 
-const ruler = el("canvas").getContext("2d");
+/**
+ * Returns the style of the cells, the first index, the possible offset, and the CSS widths.
+ * @param {Server[]} servers
+ * @param {number} room
+ * @param {number} wantedOffset
+ */
+function layOut(servers, room, wantedOffset) {
+  // The column after the last entry has the mark of nextIndex.
+  const end = Math.max(
+    ...servers.map(({ base, entries }) => base + entries.length + 1),
+    COLUMNS_MIN,
+  );
+  const style =
+    [WIDE, STACKED].find((each) => fitColumns(servers, end, room, each).length === end) ?? NARROW;
+  const atStart = fitColumns(servers, Math.min(end, Math.floor(room / CELL_PX.term)), room, style);
+  const offset = clamp(wantedOffset, 0, end - Math.max(atStart.length, 1));
+  const pixels = fitColumns(servers, end - offset, room, style);
+  const spare = (room - pixels.reduce((a, b) => a + b, 0)) / pixels.length;
+  const widths = pixels.map((width) => `${(100 * (width + spare)) / (room + NAME_PX)}%`);
+  return { style, first: end - offset - widths.length + 1, offset, widths };
+}
+
+const ruler = document.createElement("canvas").getContext("2d");
 
 /**
  * Returns the width of a cell's label at zoom 1.
@@ -165,7 +128,7 @@ function fitColumns(servers, last, room, { labelOf, termPx }) {
   const widths = [];
   let left = room;
   for (let index = last; index >= 1; index -= 1) {
-    const labels = servers.map((server) => describeCell(server, index, labelOf).content);
+    const labels = servers.map((server) => describeCell(server, index, labelOf).content ?? "");
     const labelPx = Math.max(...labels.map(widthOf));
     const width = Math.max(labelPx > 0 ? termPx + labelPx + CELL_PX.margin : 0, CELL_PX.term);
     left -= width;
@@ -179,22 +142,18 @@ function fitColumns(servers, last, room, { labelOf, termPx }) {
  * @param {Server} server
  * @param {number} index
  * @param {Labeler} labelOf
- * @returns {import("../views/log_table.js").Cell}
+ * @returns {import("../views/stage/log_table.js").Cell}
  */
 function describeCell({ base, entries, commit = 0 }, index, labelOf) {
   if (index <= base) {
-    return {
-      marks: ["compacted"],
-      term: 0,
-      content: labelOf(null),
-      title: `entry ${index} was replaced by a snapshot`,
-    };
+    const title = `entry ${index} was replaced by a snapshot`;
+    return { marks: "compacted", content: labelOf(null), title };
   }
   const entry = entries[index - base - 1];
-  if (!entry) return { marks: [], term: 0, content: "", title: null };
+  if (!entry) return {};
   const state = index <= commit ? "committed" : "appended";
   return {
-    marks: [`t${termColor(entry.term)}`, state],
+    marks: `t${termColor(entry.term)} ${state}`,
     term: entry.term,
     content: labelOf(entry),
     title: `entry ${index} of term ${entry.term}: ${sanitize(entry.details, 120)}`,

@@ -1,153 +1,103 @@
 // The column beside the stage: the lesson's text, its question or goal, and the controls.
 
-import { delegateClick, el, setText } from "../core/dom.js";
+import { h, useLayoutEffect, useRef } from "../core/html.js";
 import { sanitize } from "../core/sanitize.js";
+import { countOf } from "../core/time.js";
+import { classes } from "../views/stage/parts.js";
 import { Controls } from "./controls.js";
 import { ExerciseBox } from "./exercise.js";
 import { markUp, paragraphs, verdict } from "./prose.js";
 import { titleOf } from "./session.js";
 
+/** @typedef {import("./session.js").Session} Session */
 /** @typedef {import("./types.js").Step} Step */
 
-export class Narration {
-  /** @param {import("./session.js").Session} session */
-  constructor(session) {
-    this.session = session;
-    this.key = "";
-    /** The student's answer to each question. @type {WeakMap<Step, number>} */
-    this.guesses = new WeakMap();
-    this.source = el("p", { class: "muted" });
-    this.title = el("h1");
-    this.origin = el(
-      "p",
-      { id: "origin", class: "level-warn" },
-      "Not from the course: a link or a file has brought its own script.",
-    );
-    this.body = el("div", { class: "prose", "aria-live": "polite" });
-    this.exercise = new ExerciseBox(session);
-    this.notes = el("div", { class: "prose notes" });
-    this.own = el("p", { id: "own", class: "muted" });
-    this.error = el("p", { id: "error", class: "error", role: "alert" });
-    this.controls = new Controls(session);
-    this.text = el(
-      "div",
-      { class: "lesson-text", tabindex: 0 },
-      this.origin, // The label is first, because a script can make the rest of any length.
-      this.source,
-      this.title,
-      this.body,
-      el("div", { class: "prose" }, this.exercise.element),
-      this.notes,
-    );
-    this.element = el(
-      "section",
-      { class: "narration", "aria-label": "lesson" },
-      this.text,
-      this.own,
-      this.error,
-      this.controls.element,
-    );
-    delegateClick(this.body, "data-answer", (answer) => {
-      const step = session.outline?.steps[session.step];
-      if (step) this.guesses.set(step, Number(answer));
-      this.controls.next.focus({ preventScroll: true });
-      void session.playStep(session.step + 1);
-    });
-  }
+const FOREIGN = "Not from the course: a link or a file has brought its own script.";
 
-  draw() {
-    const { lesson, outline, error } = this.session;
-    setText(this.source, sanitize(outline?.source, 200));
-    setText(this.title, lesson ? sanitize(titleOf(lesson), 200) : "Raft lessons");
-    this.origin.hidden = lesson?.id !== "";
-    setText(this.error, sanitize(error, 600));
-    setText(this.own, this.#describeOwnCommands());
-    this.#drawBody();
-    this.exercise.draw();
-    this.controls.draw();
-  }
+/** The student's answer to each question. @type {WeakMap<Step, number>} */
+const guesses = new WeakMap();
 
-  #describeOwnCommands() {
-    const { outline, commands, isExperiment, missing } = this.session;
-    const { length } = commands;
-    if (length === 0) return "";
-    if (!isExperiment) return `You are taking the next step by hand: ${missing?.length} to go.`;
-    const count = `${length} action${length === 1 ? "" : "s"}`;
-    return `Your ${outline?.exercise ? "attempt" : "experiment"} has ${count}. Back undoes one.`;
-  }
-
-  #drawBody() {
-    const { outline, step, commands, rounds, isExperiment, missing } = this.session;
-    const [previous, present, following] = [-2, -1, 0].map((i) => outline?.steps[step + i]);
-    const isPlayed = rounds.hasEnded || commands.length > 0;
-    const key = JSON.stringify([step, present, following, isPlayed, isExperiment]);
-    if (key === this.key) return;
-    this.key = key;
-    // The explanation would give away how the rounds end.
-    const isOpen = present?.question && !isPlayed;
-    const note = (isOpen ? previous : present)?.note ?? "";
-    this.notes.replaceChildren(...paragraphs(note, "aside"));
-    if (isOpen) {
-      return this.body.replaceChildren(
-        ...paragraphs(previous?.text ?? ""),
-        makeQuestion(present, this.#makeAnswers(present, true)),
-      );
-    }
-    const asks = following?.question && isPlayed && !isExperiment;
-    const offer = el("p", { class: "aside" }, "Or click the messages to deliver them.");
-    this.body.replaceChildren(
-      ...this.#describeGuess(present),
-      ...paragraphs(present?.text ?? ""),
-      ...(asks
-        ? [makeQuestion(following, this.#makeAnswers(following, false), missing && offer)]
-        : []),
-    );
-    if (commands.length > 0) return;
+/** @param {{session: Session}} props */
+export function Narration({ session }) {
+  const { lesson, outline, error, step, commands, rounds, isExperiment, missing } = session;
+  const ref = useRef(/** @type {HTMLDivElement|null} */ (null));
+  const [previous, present, following] = [-2, -1, 0].map((i) => outline?.steps[step + i]);
+  const isPlayed = rounds.hasEnded || commands.length > 0;
+  // The explanation would give away how the rounds end.
+  const open = present?.question && !isPlayed ? present : null;
+  const told = open ? previous : present;
+  const asked = following?.question && isPlayed && !isExperiment ? following : null;
+  useLayoutEffect(() => {
+    if (open || commands.length > 0) return;
     // In a narrow window, the whole page scrolls.
-    this.text.scrollTo(0, 0);
+    ref.current?.scrollTo(0, 0);
     scrollTo(0, 0);
-  }
+  }, [present, isPlayed, isExperiment]);
+  const offer = missing && h("p", { class: "aside" }, "Or click the messages to deliver them.");
+  const body = [
+    !open && present && describeGuess(present),
+    paragraphs(told?.text ?? ""),
+    open && drawQuestion(open, null),
+    asked && drawQuestion(asked, () => session.playStep(step + 1), offer),
+  ];
+  const exercise = outline?.exercise;
+  const text = h(
+    "div",
+    { ref, class: "lesson-text", tabIndex: 0 },
+    // The label is first, because a script can make the rest of any length.
+    lesson?.id === "" && h("p", { id: "origin", class: "level-warn" }, FOREIGN),
+    h("p", { class: "muted" }, sanitize(outline?.source, 200)),
+    h("h1", {}, lesson ? sanitize(titleOf(lesson), 200) : "Raft lessons"),
+    h("div", { class: "prose", "aria-live": "polite" }, body),
+    h("div", { class: "prose" }, exercise && h(ExerciseBox, { session, exercise })),
+    h("div", { class: "prose notes" }, paragraphs(told?.note ?? "", "aside")),
+  );
+  return h(
+    "section",
+    { class: "narration", "aria-label": "lesson" },
+    text,
+    h("p", { id: "own", class: "muted" }, describeOwnCommands(session)),
+    h("p", { id: "error", class: "error", role: "alert" }, sanitize(error, 600)),
+    outline && h(Controls, { session, outline }),
+  );
+}
 
-  /**
-   * @param {Step} step
-   * @param {boolean} isClosed
-   */
-  #makeAnswers(step, isClosed) {
-    return el(
-      "div",
-      { class: "buttons" },
-      ...step.answers.map(({ text }, i) => {
-        const isChosen = isClosed && this.guesses.get(step) === i;
-        const button = el(
-          "button",
-          { "data-answer": i, class: isChosen ? "chosen" : null },
-          sanitize(text, 200),
-        );
-        button.disabled = isClosed;
-        return button;
-      }),
-    );
-  }
+/** @param {Session} session */
+function describeOwnCommands({ outline, commands, isExperiment, missing }) {
+  if (commands.length === 0) return "";
+  if (!isExperiment) return `You are taking the next step by hand: ${missing?.length} to go.`;
+  const count = countOf(commands.length, "action");
+  return `Your ${outline?.exercise ? "attempt" : "experiment"} has ${count}. Back undoes one.`;
+}
 
-  /** @param {Step|undefined} step */
-  #describeGuess(step) {
-    const guess = step?.answers[this.guesses.get(step) ?? -1];
-    if (!guess) return [];
-    const isRight = guess.is_right;
-    return [verdict(isRight, isRight ? "Your prediction was right." : "It turned out otherwise.")];
-  }
+/** @param {Step} step */
+function describeGuess(step) {
+  const guess = step.answers[guesses.get(step) ?? -1];
+  const text = guess?.is_right ? "Your prediction was right." : "It turned out otherwise.";
+  return guess && verdict(guess.is_right, text);
 }
 
 /**
  * @param {Step} step
- * @param {...(HTMLElement|null)} rest
+ * @param {(() => void)|null} onAnswer Null if the question is closed.
+ * @param {import("../core/html.js").Children} [note]
  */
-function makeQuestion({ question }, ...rest) {
-  return el(
+function drawQuestion(step, onAnswer, note) {
+  const answers = step.answers.map(({ text }, i) => {
+    const onClick = () => {
+      guesses.set(step, i);
+      document.getElementById("next")?.focus({ preventScroll: true });
+      onAnswer?.();
+    };
+    const marks = classes({ chosen: !onAnswer && guesses.get(step) === i });
+    return h("button", { class: marks, disabled: !onAnswer, onClick }, sanitize(text, 200));
+  });
+  return h(
     "div",
     { class: "predict", role: "group", "aria-label": "predict" },
-    el("h2", {}, "Predict"),
-    el("p", {}, ...markUp(question)),
-    ...rest,
+    h("h2", {}, "Predict"),
+    h("p", {}, markUp(step.question)),
+    h("div", { class: "buttons" }, answers),
+    note,
   );
 }

@@ -2,77 +2,93 @@
 //
 // A Session (session.js) holds a script and the student's position in it. For each change, an
 // engine (engine.js) replays the script on real replicas (viz/raft/lessons/replay.hpp), and the
-// views draw the rounds of its last step (rounds.js). No Raft is computed here. The rules at the
-// top of app.js apply.
+// views draw the rounds of its last step (rounds.js). No Raft is computed here. Each change renders
+// the whole page at once.
 
-import { byId, el, setText } from "../core/dom.js";
-import { resizeHook } from "../core/paint.js";
+import { Dialogs } from "../core/dialogs.js";
+import { h, render } from "../core/html.js";
+import { page } from "../core/page.js";
 import { sanitize } from "../core/sanitize.js";
 import { initTheme } from "../core/theme.js";
-import { releaseFocusAfterClick } from "./controls.js";
+import { selectBox } from "./controls.js";
 import { Diagram } from "./diagram.js";
-import { Invariants } from "./invariants.js";
+import { invariantsButton } from "./invariants.js";
 import { Logs } from "./logs.js";
 import { Narration } from "./narration.js";
 import { Rounds } from "./rounds.js";
 import { Session, titleOf } from "./session.js";
-import { initSharing } from "./sharing.js";
+import { sharingButtons } from "./sharing.js";
 import { Stage } from "./stage.js";
 
 /**
- * Builds the page, and goes to the position in its address.
+ * Draws the page, and goes to the position in its address.
  * @param {import("./engine.js").Engine} engine
+ * @param {boolean} hasCluster True if the page belongs to a vizor that shows a cluster.
  */
-export function startLessons(engine) {
+export function startLessons(engine, hasCluster) {
   initTheme();
   const reducedMotion = matchMedia("(prefers-reduced-motion: reduce)");
-  const rounds = new Rounds(draw, () => !reducedMotion.matches);
-  const session = new Session(engine, rounds, draw);
-  const narration = new Narration(session);
-  const stage = new Stage(session, draw);
-  const logs = new Logs(rounds, draw);
-  const diagram = new Diagram(rounds, draw);
-  const invariants = new Invariants(byId("invariants"));
-  const course = /** @type {HTMLSelectElement} */ (byId("course"));
-  byId("main").replaceChildren(
-    el(
-      "div",
-      { class: "views" },
-      narration.element,
-      stage.element,
-      el(
-        "section",
-        { class: "stage-logs", "aria-label": "logs and messages" },
-        logs.element,
-        diagram.element,
-      ),
-    ),
-  );
+  const session = new Session(engine, new Rounds(draw, () => !reducedMotion.matches), draw);
 
   function draw() {
-    const { lesson, replay } = session;
-    drawCourse(course, session);
-    narration.draw();
-    stage.draw();
-    logs.draw();
-    diagram.draw();
-    invariants.draw(replay);
-    if (!lesson) return;
-    document.title = `${sanitize(titleOf(lesson), 80)} · graftd lessons`;
+    render([drawHeader(session, hasCluster), drawMain(session), h(Dialogs, {})], document.body);
+    if (!session.lesson) return;
+    document.title = `${sanitize(titleOf(session.lesson), 80)} · graftd lessons`;
     // Browsers limit how often the address may change.
     if (!session.isPlaying && !session.isBusy) updateAddress(session.fragment(false));
   }
 
-  initSharing(session);
-  releaseFocusAfterClick(course);
-  course.addEventListener("change", () => {
-    const lesson = session.lessons[course.selectedIndex];
-    if (lesson) void session.open(lesson);
-  });
+  page.changed = draw;
   addEventListener("hashchange", () => void session.load(location.hash));
   matchMedia("(prefers-color-scheme: dark)").addEventListener("change", draw);
-  resizeHook.notify = draw;
+  document.body.replaceChildren();
+  draw();
   void session.load(location.hash);
+}
+
+/**
+ * @param {Session} session
+ * @param {boolean} hasCluster
+ */
+function drawHeader(session, hasCluster) {
+  const { lessons, lesson, replay } = session;
+  const shown = lesson && !lessons.includes(lesson) ? [...lessons, lesson] : lessons;
+  const course = selectBox(
+    { id: "course", "aria-label": "lesson" },
+    shown.map((each, i) => [i, `${i + 1}. ${sanitize(titleOf(each), 60)}`]),
+    lesson ? shown.indexOf(lesson) : -1,
+    (position) => lessons[position] && void session.open(lessons[position]),
+  );
+  return h(
+    "header",
+    { class: "top" },
+    h("div", { class: "brand" }, h("b", {}, "graftd"), " ", h("span", {}, "lessons")),
+    course,
+    h(
+      "nav",
+      { class: "tools", "aria-label": "page" },
+      replay && invariantsButton(session),
+      sharingButtons(session),
+      hasCluster && h("a", { id: "cluster", href: "./" }, "Back to the cluster"),
+    ),
+  );
+}
+
+/** @param {Session} session */
+function drawMain(session) {
+  const { replay, moment, isAtEnd } = session.rounds;
+  const stage = replay &&
+    moment && [
+      h(Stage, { session, replay, moment }),
+      h(
+        "section",
+        { class: "stage-logs", "aria-label": "logs and messages" },
+        h(Logs, { replay, moment }),
+        h(Diagram, { replay, moment, isAtEnd }),
+      ),
+    ];
+  const views = h("div", { class: "views" }, h(Narration, { session }), stage);
+  return h("main", { id: "main", class: "expert" }, views);
 }
 
 /**
@@ -89,18 +105,4 @@ function updateAddress(fragment) {
   } catch {
     // A frame may have no address of its own, and an address has a size limit. Links still work.
   }
-}
-
-/**
- * @param {HTMLSelectElement} course
- * @param {Session} session
- */
-function drawCourse(course, { lessons, lesson }) {
-  const shown = lesson && !lessons.includes(lesson) ? [...lessons, lesson] : lessons;
-  while (course.length > shown.length) course.remove(shown.length);
-  shown.forEach((each, i) => {
-    const option = course.options[i] ?? course.appendChild(el("option"));
-    setText(option, `${i + 1}. ${sanitize(titleOf(each), 60)}`);
-  });
-  course.selectedIndex = lesson ? shown.indexOf(lesson) : -1;
 }

@@ -1,6 +1,6 @@
 // Turns the texts of a script into elements.
 
-import { el, icon } from "../core/dom.js";
+import { h, icon } from "../core/html.js";
 import { sanitize } from "../core/sanitize.js";
 
 const TEXT_MAX = 4000;
@@ -15,20 +15,20 @@ export function markUp(text) {
     .map((part, i) => {
       if (i % 2 === 0) return part;
       return part.startsWith("`")
-        ? el("code", {}, part.slice(1, -1))
-        : el("b", {}, part.slice(2, -2));
+        ? h("code", {}, part.slice(1, -1))
+        : h("b", {}, part.slice(2, -2));
     });
 }
 
 /**
  * @param {string} text Its paragraphs are separated by empty lines.
- * @param {string|null} [className]
+ * @param {string} [className]
  */
-export function paragraphs(text, className = null) {
+export function paragraphs(text, className) {
   return text
     .split("\n\n")
     .filter((each) => each !== "")
-    .map((each) => el("p", { class: className }, ...markUp(each)));
+    .map((each) => h("p", { class: className }, markUp(each)));
 }
 
 /**
@@ -36,7 +36,7 @@ export function paragraphs(text, className = null) {
  * @param {string} text
  */
 export function verdict(isRight, text) {
-  return el(
+  return h(
     "p",
     { class: `guess level-${isRight ? "ok" : "warn"}` },
     icon(isRight ? "check" : "cross"),

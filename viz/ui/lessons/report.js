@@ -1,87 +1,72 @@
 // The box below the ring: the sentences of the shown round, and the results of the clients.
 
-import { el, muted, setText, smallButton } from "../core/dom.js";
+import { h, useLayoutEffect, useMemo, useRef } from "../core/html.js";
 import { sanitize } from "../core/sanitize.js";
+import { pagerButton, requestRow } from "../views/stage/parts.js";
 
 /** The simulated time for which Play keeps the sentences of the previous round. */
 const RECENT_US = 250_000;
 /** @type {Record<string, string>} */
 const RESULT_LEVELS = { "": "wait", refused: "bad", unknown: "warn" };
 
-/** @param {import("./types.js").Call} call */
-function describeCall({ request, node, result, reason, is_stale: isStale }) {
-  const level = isStale ? "warn" : (RESULT_LEVELS[result] ?? "ok");
-  return el(
-    "li",
-    {},
-    el("span", {}, `Client at ${node}: ${sanitize(request, 40)}`),
-    " ",
-    el(
-      "span",
-      {},
-      el("b", { class: `level-${level}` }, sanitize(result, 40) || "waiting"),
-      " ",
-      muted(isStale ? "stale" : sanitize(reason, 400)),
-    ),
+/** @typedef {import("./session.js").Session} Session */
+/** @typedef {import("./rounds.js").Moment} Moment */
+
+/** @param {{session: Session, moment: Moment, hidden: boolean}} props */
+export function Report({ session, moment, hidden }) {
+  const { rounds, isPlaying } = session;
+  const { state } = moment;
+  const ref = useRef(/** @type {HTMLDivElement|null} */ (null));
+  useLayoutEffect(() => {
+    for (const box of ref.current?.querySelectorAll(".scrolls") ?? [])
+      box.scrollTo(0, box.scrollHeight);
+  }, [state]);
+  // During Play, heartbeats soon follow a round, whose sentences must stay until they are read.
+  const before = useMemo(() => {
+    const previous = isPlaying ? rounds.replay?.earlier_states.at(-1) : undefined;
+    return previous && state.time_us - previous.time_us < RECENT_US ? previous.sentences : [];
+  }, [state]);
+  const sentences = [
+    before.map((text) => h("li", { class: "muted" }, sanitize(text, 300))),
+    state.sentences.map((text) => h("li", {}, sanitize(text, 300))),
+  ];
+  const calls = h("ol", { id: "requests" }, state.calls.map(describeCall));
+  const pager = h(
+    "span",
+    { class: "tail", hidden: rounds.last === 0 || isPlaying },
+    pagerButton("‹", "previous round", rounds.round > 0, () => rounds.goTo(rounds.round - 1)),
+    pagerButton("›", "next round", !rounds.isAtEnd, () => rounds.next()),
+    pagerButton("»", "last round", !rounds.isAtEnd, () => rounds.goTo(rounds.last)),
+  );
+  const box = { class: "scrolls", tabIndex: 0 };
+  return h(
+    "div",
+    { ref, class: "report", hidden },
+    h("div", { class: "panel-head" }, h("h2", { id: "round" }, titleOf(session, moment)), pager),
+    h("div", { ...box, "aria-live": "polite" }, h("ol", { id: "sentences" }, sentences)),
+    h("div", { ...box, class: "scrolls calls" }, calls),
   );
 }
 
-export class Report {
-  /** @param {import("./session.js").Session} session */
-  constructor(session) {
-    this.session = session;
-    const { rounds } = session;
-    /** @type {import("./types.js").State|null} */
-    this.shown = null;
-    this.title = el("h2", { id: "round" });
-    this.earlier = smallButton("‹", "previous round", () => rounds.goTo(rounds.round - 1));
-    this.later = smallButton("›", "next round", () => rounds.next());
-    this.skip = smallButton("»", "last round", () => rounds.goTo(rounds.last));
-    this.pager = el("span", { class: "tail" }, this.earlier, this.later, this.skip);
-    this.sentences = el("ol", { id: "sentences" });
-    this.calls = el("ol", { id: "requests" });
-    this.element = el(
-      "div",
-      { class: "report" },
-      el("div", { class: "panel-head" }, this.title, this.pager),
-      el("div", { class: "scrolls", tabindex: 0, "aria-live": "polite" }, this.sentences),
-      el("div", { class: "scrolls calls", tabindex: 0 }, this.calls),
-    );
-  }
+/**
+ * @param {import("./types.js").Call} call
+ * @param {number} position
+ */
+function describeCall({ request, node, result, reason, is_stale: isStale }, position) {
+  const outcome = {
+    level: isStale ? "warn" : (RESULT_LEVELS[result] ?? "ok"),
+    result: sanitize(result, 40) || "waiting",
+    reason: isStale ? "stale" : reason,
+  };
+  return requestRow(`Client at ${node}: ${sanitize(request, 40)}`, outcome, position);
+}
 
-  draw() {
-    const { rounds, isPlaying } = this.session;
-    if (!rounds.moment) return;
-    const { round, state } = rounds.moment;
-    setText(this.title, this.#titleOf(round, state));
-    this.pager.hidden = rounds.last === 0 || isPlaying;
-    this.earlier.disabled = rounds.round === 0;
-    this.later.disabled = rounds.isAtEnd;
-    this.skip.disabled = rounds.isAtEnd;
-    if (state === this.shown) return;
-    this.shown = state;
-    // During Play, heartbeats soon follow a round, whose sentences must stay until they are read.
-    const previous = isPlaying ? rounds.replay?.earlier_states.at(-1) : undefined;
-    const isRecent = previous && state.time_us - previous.time_us < RECENT_US;
-    const before = isRecent ? previous.sentences : [];
-    this.sentences.replaceChildren(
-      ...before.map((text) => el("li", { class: "muted" }, sanitize(text, 300))),
-      ...state.sentences.map((text) => el("li", {}, sanitize(text, 300))),
-    );
-    this.calls.replaceChildren(...state.calls.map(describeCall));
-    for (const { parentElement: box } of [this.sentences, this.calls]) {
-      box?.scrollTo(0, box.scrollHeight);
-    }
-  }
-
-  /**
-   * @param {number} round
-   * @param {import("./types.js").State} state
-   */
-  #titleOf(round, { sentences }) {
-    const { rounds, isPlaying } = this.session;
-    if (isPlaying) return "Time passes";
-    if (rounds.last === 0) return sentences.length > 0 ? "In this step" : "The starting point";
-    return rounds.round === 0 ? "Before round 1" : `Round ${round || 1} of ${rounds.last}`;
-  }
+/**
+ * @param {Session} session
+ * @param {Moment} moment
+ */
+function titleOf({ rounds, isPlaying }, { round, state }) {
+  if (isPlaying) return "Time passes";
+  if (rounds.last === 0) return state.sentences.length > 0 ? "In this step" : "The starting point";
+  return rounds.round === 0 ? "Before round 1" : `Round ${round || 1} of ${rounds.last}`;
 }

@@ -1,32 +1,48 @@
 // Copy link, Save and Open. A frame on a course site may forbid the clipboard and downloads, so
 // each of them also works with text in a dialog.
 
-import { byId, createDialog, el, setText } from "../core/dom.js";
+import { closeDialog, openDialog } from "../core/dialogs.js";
+import { h } from "../core/html.js";
+import { page } from "../core/page.js";
 import { readText } from "../core/text_file.js";
-import { copyText } from "../views/copy.js";
+import { CopyButton, saveFile } from "../views/copy.js";
 
 /** @typedef {import("./session.js").Session} Session */
+/** @typedef {{currentTarget: HTMLTextAreaElement}} BoxEvent */
 
 /** More than an engine accepts, so a file that is cut off here is refused. */
 const FILE_BYTES_MAX = 1 << 20;
 
+const NO_SCRIPT =
+  "This is neither a script nor a link from Copy link, which has #lesson= or #script= in it. " +
+  "Paste all of it.";
+
+/** The text in the dialog Open, and why it or the chosen file was refused. */
+const opening = { text: "", problem: "" };
+
 /** @param {Session} session */
-export function initSharing(session) {
-  const showText = makeTextDialog();
-  byId("link").addEventListener("click", async () => {
-    const link = addressOfPage() + session.fragment(true);
-    const isCopied = await copyText(link, byId("link"));
-    if (!isCopied) showText("This page may not use the clipboard. Copy the link from here.", link);
-  });
-  byId("save").addEventListener("click", () => {
-    const name = `${session.lesson?.id || "experiment"}.scenario`;
-    download(name, session.script());
-    // A frame or another sandbox, which has no origin, cannot find out if it may download.
-    const isSandboxed = window.origin === "null" && location.protocol !== "file:";
-    if (window === top && !isSandboxed) return;
-    showText(`If ${name} was not downloaded, copy its text from here.`, session.script());
-  });
-  initOpen(session);
+export function sharingButtons(session) {
+  const link = () => addressOfPage() + session.fragment(true);
+  const onFailure = () =>
+    showText("This page may not use the clipboard. Copy the link from here.", link());
+  const onChange = (/** @type {{currentTarget: HTMLInputElement}} */ { currentTarget }) =>
+    void openFile(session, currentTarget);
+  return [
+    h(CopyButton, { id: "link", class: "", label: "Copy link", text: link, onFailure }),
+    h("button", { id: "save", onClick: () => save(session) }, "Save"),
+    h("button", { id: "open", onClick: () => askForScript(session) }, "Open"),
+    h("input", { id: "file", type: "file", hidden: true, onChange }),
+  ];
+}
+
+/** @param {Session} session */
+function save(session) {
+  const name = `${session.lesson?.id || "experiment"}.scenario`;
+  saveFile(name, "text/plain", session.script());
+  // A frame or another sandbox, which has no origin, cannot find out if it may download.
+  const isSandboxed = window.origin === "null" && location.protocol !== "file:";
+  if (window === top && !isSandboxed) return;
+  showText(`If ${name} was not downloaded, copy its text from here.`, session.script());
 }
 
 /** Leaves out what may be private: the folder on a disk, and a course site's signed query. */
@@ -36,29 +52,17 @@ function addressOfPage() {
 }
 
 /**
- * @param {string} name
- * @param {string} text
+ * Shows a selected text below a sentence.
+ * @param {string} explanation
+ * @param {string} value
  */
-function download(name, text) {
-  const url = URL.createObjectURL(new Blob([text], { type: "text/plain" }));
-  Object.assign(el("a"), { href: url, download: name }).click();
-  URL.revokeObjectURL(url);
-}
-
-/** Returns a function that shows a selected text below a sentence. */
-function makeTextDialog() {
-  const sentence = el("p");
-  const box = el("textarea", { "aria-label": "text to copy" });
-  box.readOnly = true;
-  const dialog = createDialog("Copy", sentence, box);
-  document.body.append(dialog);
-  return (/** @type {string} */ explanation, /** @type {string} */ text) => {
-    setText(sentence, `${explanation} Open takes it back.`);
-    box.value = text;
-    dialog.showModal();
-    box.focus();
-    box.select();
-  };
+function showText(explanation, value) {
+  const box = { "aria-label": "text to copy", value, readOnly: true, autofocus: true };
+  const onFocus = (/** @type {BoxEvent} */ { currentTarget }) => currentTarget.select();
+  openDialog("Copy", () => [
+    h("p", {}, `${explanation} Open takes it back.`),
+    h("textarea", { ...box, onFocus }),
+  ]);
 }
 
 /**
@@ -72,53 +76,48 @@ function findFragment(text) {
 }
 
 /** @param {Session} session */
-function initOpen(session) {
-  const file = el("input", { id: "file", type: "file", hidden: true });
-  const choose = el("button", {}, "Choose a file");
-  const box = el("textarea", { "aria-label": "link or script" });
-  const accept = el("button", { class: "primary" }, "Open this text");
-  const problem = el("p", { class: "error", role: "alert" });
-  const dialog = createDialog(
-    "Open",
-    el("p", {}, "Paste a link or a script, or choose a file."),
-    box,
-    problem,
-    el("div", { class: "buttons" }, accept, choose),
-    file,
-  );
-  document.body.append(dialog);
+function askForScript(session) {
+  Object.assign(opening, { text: "", problem: "" });
+  const box = { "aria-label": "link or script", autofocus: true };
+  const onInput = (/** @type {BoxEvent} */ event) => (opening.text = event.currentTarget.value);
+  openDialog("Open", () => [
+    h("p", {}, "Paste a link or a script, or choose a file."),
+    h("textarea", { ...box, onInput }),
+    h("p", { class: "error", role: "alert" }, opening.problem),
+    h(
+      "div",
+      { class: "buttons" },
+      h("button", { class: "primary", onClick: () => openText(session) }, "Open this text"),
+      h("button", { onClick: () => document.getElementById("file")?.click() }, "Choose a file"),
+    ),
+  ]);
+}
 
-  function openText() {
-    const text = box.value.trim();
-    const fragment = findFragment(text);
-    if (!fragment && !/\n|^\w+ /.test(text)) {
-      return setText(
-        problem,
-        "This is neither a script nor a link from Copy link, which has " +
-          "#lesson= or #script= in it. Paste all of it.",
-      );
-    }
-    dialog.close();
-    void (fragment ? session.load(fragment) : session.open({ id: "", text }));
-  }
+/** @param {string} problem */
+function refuse(problem) {
+  opening.problem = problem;
+  page.changed();
+}
 
-  byId("open").addEventListener("click", () => {
-    box.value = "";
-    setText(problem, "");
-    dialog.showModal();
-    box.focus();
-  });
-  accept.addEventListener("click", openText);
-  choose.addEventListener("click", () => file.click());
-  file.addEventListener("change", async () => {
-    const [chosen] = file.files ?? [];
-    if (!chosen) return;
-    const text = await readText(chosen, FILE_BYTES_MAX).catch((error) =>
-      setText(problem, error.message),
-    );
-    file.value = "";
-    if (typeof text !== "string") return;
-    dialog.close();
-    await session.open({ id: "", text });
-  });
+/** @param {Session} session */
+function openText(session) {
+  const text = opening.text.trim();
+  const fragment = findFragment(text);
+  if (!fragment && !/\n|^\w+ /.test(text)) return refuse(NO_SCRIPT);
+  closeDialog();
+  void (fragment ? session.load(fragment) : session.open({ id: "", text }));
+}
+
+/**
+ * @param {Session} session
+ * @param {HTMLInputElement} input
+ */
+async function openFile(session, input) {
+  const [file] = input.files ?? [];
+  if (!file) return;
+  const text = await readText(file, FILE_BYTES_MAX).catch((error) => refuse(error.message));
+  input.value = "";
+  if (typeof text !== "string") return;
+  closeDialog();
+  await session.open({ id: "", text });
 }

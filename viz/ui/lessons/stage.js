@@ -1,94 +1,83 @@
 // The middle of the lessons: the ring, and below it what has happened or the card of the chosen
 // server or message.
 
-import { el, setText } from "../core/dom.js";
-import { Cards } from "./cards.js";
+import { h, useRef } from "../core/html.js";
+import { countOf } from "../core/time.js";
+import { classes, useDocumentEvent } from "../views/stage/parts.js";
+import { Card } from "./cards.js";
 import { Report } from "./report.js";
 import { Ring } from "./ring.js";
+import { useStateOf } from "./state.js";
 
 /** @typedef {{kind: "server"|"message", name: string}} Choice */
+/** @typedef {{replay: import("./types.js").Replay, moment: import("./rounds.js").Moment}} Shown */
 
-export class Stage {
-  /**
-   * @param {import("./session.js").Session} session
-   * @param {() => void} onChange
-   */
-  constructor(session, onChange) {
-    this.session = session;
-    this.onChange = onChange;
-    /** The choice, and the state in which it was made. @type {Choice & {in: unknown}|null} */
-    this.chosen = null;
-    /** True if the choice has interrupted Play, which continues after the card's command. */
-    this.resumesPlay = false;
-    this.ring = new Ring((choice) => void this.#choose(choice));
-    this.cards = new Cards(
-      (command) => void this.#run(command),
-      () => this.#close(),
-    );
-    this.report = new Report(session);
-    this.count = el("span");
-    this.deliverAll = el("button", {}, "Deliver all");
-    this.clock = el("span", { id: "clock", class: "tail muted" });
-    this.element = el(
-      "section",
-      { class: "stage-nodes", "aria-label": "servers" },
-      el("div", { class: "panel-head" }, this.count, this.deliverAll, this.clock),
-      this.ring.element,
-      el("div", { class: "dock" }, this.report.element, this.cards.element),
-    );
-    this.deliverAll.addEventListener("click", () => void session.run("deliver *>*"));
-    document.addEventListener("keydown", ({ key }) => key === "Escape" && this.#close());
-  }
+/** @param {Shown & {session: import("./session.js").Session}} props */
+export function Stage({ session, replay, moment }) {
+  const { rounds, isPlaying } = session;
+  const { state } = moment;
+  const { choice, choose, close, run } = useChoice(session, state);
+  const { length } = state.messages;
+  // A student who clicks quickly need not wait for the last round's messages.
+  const disabled = replay.messages.length === 0 || rounds.round < rounds.last;
+  const clock = `${Math.floor(state.time_us / 1000).toLocaleString("en")} ms`;
+  const due = (rounds.isAtEnd && session.missing) || [];
+  const card = { state, isPresent: rounds.isAtEnd, run, close };
+  return h(
+    "section",
+    { class: classes({ playing: isPlaying }, "stage-nodes"), "aria-label": "servers" },
+    h(
+      "div",
+      { class: "panel-head" },
+      h("span", {}, `${length > 0 ? countOf(length, "message") : "No messages"} in flight`),
+      h("button", { disabled, onClick: () => void session.run("deliver *>*") }, "Deliver all"),
+      h("span", { id: "clock", class: "tail muted" }, clock),
+    ),
+    h(Ring, { moment, choice, choose, due, latencyUs: replay.latency_us, emerges: !isPlaying }),
+    h(
+      "div",
+      { class: "dock" },
+      h(Report, { session, moment, hidden: choice !== null }),
+      choice && h(Card, { key: `${choice.kind} ${choice.name}`, choice, ...card }),
+    ),
+  );
+}
+
+/**
+ * Returns the chosen server or message, and the functions that open its card, close it, and run
+ * one of its commands.
+ * @param {import("./session.js").Session} session
+ * @param {import("./types.js").State} state The choice ends with this state.
+ */
+function useChoice(session, state) {
+  const { rounds } = session;
+  const chosen = useStateOf(state, /** @type {Choice|null} */ (null));
+  /** True if the choice has interrupted Play, which continues after the card's command. */
+  const resumesPlay = useRef(false);
 
   /** @param {Choice} choice */
-  async #choose(choice) {
-    const { rounds } = this.session;
-    if (!this.chosen) this.resumesPlay = this.session.isPlaying;
-    if (this.session.isPlaying) await this.session.pause();
+  async function choose(choice) {
+    if (!chosen.value) resumesPlay.current = session.isPlaying;
+    if (session.isPlaying) await session.pause();
     // A student who has just acted wants to act again, but one who watches wants to look closer.
-    const isActing =
-      rounds.isRunning && this.session.commands.length > 0 && choice.kind === "server";
+    const isActing = rounds.isRunning && session.commands.length > 0 && choice.kind === "server";
     if (!rounds.isAtEnd) rounds.goTo(isActing ? rounds.last : (rounds.moment?.round ?? 0));
-    if (this.chosen?.kind === choice.kind && this.chosen.name === choice.name) return this.#close();
-    this.chosen = { ...choice, in: rounds.moment?.state };
-    this.onChange();
-    this.cards.focus();
+    if (chosen.value?.kind === choice.kind && chosen.value.name === choice.name) close();
+    else chosen.set(choice);
   }
 
-  #close() {
-    if (this.chosen) this.ring.focus(this.chosen);
-    this.chosen = null;
-    this.onChange();
+  function close() {
+    document.querySelector(/** @type {"button"} */ ('.ring [aria-expanded="true"]'))?.focus();
+    chosen.set(null);
   }
 
   /** @param {string} command */
-  async #run(command) {
-    this.#close();
-    await this.session.run(command);
-    if (this.resumesPlay && this.session.error === "") await this.session.play();
+  async function run(command) {
+    close();
+    await session.run(command);
+    if (resumesPlay.current && session.error === "") await session.play();
   }
 
-  draw() {
-    const { replay, rounds, isPlaying, missing } = this.session;
-    const { moment } = rounds;
-    this.element.classList.toggle("empty", !moment);
-    if (this.chosen?.in !== moment?.state) this.chosen = null;
-    if (!replay || !moment) return;
-    const { state } = moment;
-    const { length } = state.messages;
-    setText(this.count, `${length || "No"} message${length === 1 ? "" : "s"} in flight`);
-    // A student who clicks quickly need not wait for the last round's messages.
-    this.deliverAll.disabled = replay.messages.length === 0 || rounds.round < rounds.last;
-    setText(this.clock, `${Math.floor(state.time_us / 1000).toLocaleString("en")} ms`);
-    this.element.classList.toggle("playing", isPlaying);
-    this.ring.draw(moment, {
-      chosen: this.chosen,
-      latencyUs: replay.latency_us,
-      due: rounds.isAtEnd ? (missing ?? []) : [],
-      emerges: !isPlaying,
-    });
-    this.cards.draw(state, this.chosen, rounds.isAtEnd);
-    this.report.element.hidden = this.chosen !== null;
-    this.report.draw();
-  }
+  useDocumentEvent("keydown", ({ key }) => key === "Escape" && close());
+  return { choice: chosen.value, choose, close, run };
 }

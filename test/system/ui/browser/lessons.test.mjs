@@ -483,11 +483,14 @@ test(
     await page.setInputFiles("input[type=file]", file);
     await waitForText(page, ".prose", /^<img src=x/);
 
-    await button(page, "Open").click();
     for (const encoding of ["utf16le", "latin1"]) {
-      await page.evaluate(() => document.querySelector("dialog[open] .error").replaceChildren());
+      await page.keyboard.press("Escape");
+      await button(page, "Open").click();
+      await waitForText(page, "dialog[open] .error", /^$/);
       await writeFile(file, "# Café\ncluster A B\n", encoding);
-      await page.setInputFiles("input[type=file]", file);
+      const chooser = page.waitForEvent("filechooser");
+      await button(page, "Choose a file").click();
+      await (await chooser).setFiles(file);
       await waitForText(page, "dialog[open] .error", /save it as UTF-8/);
     }
     await writeFile(file, "\ufeff# Café\r\ncluster A B\r\n");

@@ -1,9 +1,9 @@
-// Tests where partitions lie (core/links.js) and the geometry of the ring (views/ring_layout.js).
+// Tests where partitions lie (core/links.js), and the geometry of the ring.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { affectsLink, boundariesOf, sidesOf } from "../../../../viz/ui/core/links.js";
-import { along, RingLayout } from "../../../../viz/ui/views/ring_layout.js";
+import { along, RingLayout } from "../../../../viz/ui/views/stage/ring_layout.js";
 
 /** Each link is a node and its peer, or only a node for all of its links. */
 const cuts = (...links) => links.map(([node, peer = ""]) => ({ nodes: [node], peer, cut: true }));
@@ -19,6 +19,12 @@ const SIZES = [
 test("a fault affects its link in both directions, or all links of its node", () => {
   const affected = (fault) => ["ab", "ba", "ac", "bc"].filter(([a, b]) => affectsLink(fault, a, b));
   assert.deepEqual([...cuts("ab", "a"), {}].map(affected), [["ab", "ba"], ["ab", "ba", "ac"], []]);
+});
+
+test("a fault of a process, a disk or the clients affects no link, although it has no peer", () => {
+  for (const kind of ["kill", "pause", "disk-full", "clients"]) {
+    assert.equal(affectsLink({ kind, nodes: ["a"], peer: "" }, "a", "b"), false, kind);
+  }
 });
 
 test("nodes are on different sides only if no path of links connects them", () => {

@@ -1,4 +1,4 @@
-// Tests how views/spacetime_paint.js draws message arrows, in sparse and dense diagrams.
+// Tests how views/stage/spacetime_paint.js draws message arrows, in sparse and dense diagrams.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -22,7 +22,7 @@ class FakePath {
   }
 }
 globalThis.Path2D = FakePath;
-const { paintArrows } = await import("../../../../viz/ui/views/spacetime_paint.js");
+const { paintArrows } = await import("../../../../viz/ui/views/stage/spacetime_paint.js");
 
 function message(sent, more = {}) {
   return {

@@ -2,7 +2,6 @@
 // engine is WebAssembly in a worker (worker.js), so that a script cannot stop the page. The limits
 // and their messages are those of cmd/vizor/replay_process.cpp.
 
-import { byId } from "../../core/dom.js";
 import { ScriptError } from "../engine.js";
 import { startLessons } from "../page.js";
 
@@ -13,7 +12,7 @@ const REPLAY_SECONDS_MAX = 5;
  * `worker` is the worker's code, and `engine` is the WebAssembly, compressed and in Base64.
  * @type {{course: {id: string, text: string}[], worker: string, engine: string}}
  */
-const payload = JSON.parse(byId("payload").textContent ?? "");
+const payload = JSON.parse(document.getElementById("payload")?.textContent ?? "");
 // From a disk, a browser starts a worker only from a blob, and Chromium only a classic one.
 const workerUrl = URL.createObjectURL(new Blob([payload.worker], { type: "text/javascript" }));
 /** @type {Worker|null} */
@@ -99,4 +98,5 @@ async function runScript(text) {
   }
 }
 
-startLessons({ loadCourse: async () => ({ course: payload.course, file: null }), runScript });
+const loadCourse = async () => ({ course: payload.course, file: null });
+startLessons({ loadCourse, runScript }, false);

@@ -1,6 +1,6 @@
 // The geometry of the ring of nodes, in pixels. Uses no DOM.
 
-import { clamp } from "../core/time.js";
+import { clamp } from "../../core/time.js";
 
 /** The width of the widest label, and the height of a label with three lines, at zoom 1. */
 const LABEL = { width: 150, height: 56 };
@@ -35,6 +35,7 @@ export class RingLayout {
     this.radius =
       zoom *
       clamp((this.isWide ? 200 : 160) / Math.max(count, 1), 16, this.isWide ? 34 : narrow.radius);
+    this.isCrowded = this.radius < 25 * zoom;
     const labelHeight = (this.isWide ? 30 : narrow.labelHeight) * zoom;
     /** True if the label of the top node has room beside it. */
     this.isLarge = this.isWide && count <= 5;
@@ -57,6 +58,14 @@ export class RingLayout {
       .sort((a, b) => b.length - a.length)
       .slice(1)
       .map((side) => this.#separate(side));
+  }
+
+  /**
+   * @param {string} name
+   * @returns {Place} The center, if the ring lacks that node.
+   */
+  placeOf(name) {
+    return this.places.get(name) ?? { ...this.center, label: "below" };
   }
 
   /** @param {number} position A place in `order`, or a fraction between two. */
@@ -100,7 +109,7 @@ export class RingLayout {
       this.order.length === 2
         ? [this.#pointAt(0.5), this.#pointAt(1.5)]
         : [between(start), between(start + side.length)];
-    const overhang = (70 * this.zoom) / (Math.hypot(to.x - from.x, to.y - from.y) || 1);
+    const overhang = (70 * this.zoom) / distance(from, to);
     return [along(from, to, -overhang), along(from, to, 1 + overhang)];
   }
 
@@ -127,7 +136,7 @@ export class RingLayout {
    * @returns {Point}
    */
   placeBeside(name, { width, height }) {
-    const own = this.places.get(name) ?? this.center;
+    const own = this.placeOf(name);
     let [best, lowestCost] = [{ x: 0, y: 0 }, Infinity];
     const right = this.size.width + (this.isWide ? OVERHANG.right * this.zoom : 0);
     const top = this.isWide ? -OVERHANG.top * this.zoom : 0;
@@ -173,6 +182,28 @@ export class RingLayout {
  */
 export function along(from, to, fraction) {
   return { x: from.x + (to.x - from.x) * fraction, y: from.y + (to.y - from.y) * fraction };
+}
+
+/**
+ * Never returns 0, so that callers can divide by the result.
+ * @param {Point} from
+ * @param {Point} to
+ */
+export function distance(from, to) {
+  return Math.hypot(to.x - from.x, to.y - from.y) || 1;
+}
+
+/**
+ * Returns the position of a message that has traveled `way`, and keeps `gap` right of its link.
+ * @param {Point} from
+ * @param {Point} to
+ * @param {number} way
+ * @param {number} gap
+ */
+export function keepRight(from, to, way, gap) {
+  const { x, y } = along(from, to, way / distance(from, to));
+  const side = gap / distance(from, to);
+  return { x: x - (to.y - from.y) * side, y: y + (to.x - from.x) * side };
 }
 
 /**

@@ -1,13 +1,13 @@
 // The canvas painting functions of the space–time diagram. In all of them, `axis` maps an event's
 // time and ordinal to x, and `lanes.yOf` maps a lane index to y.
 
-import { fillCircle, FONT, termFill, themeColor, ticks } from "../core/paint.js";
-import { sanitize } from "../core/sanitize.js";
-import { clamp } from "../core/time.js";
+import { fillCircle, FONT, termFill, themeColor } from "../../core/paint.js";
+import { sanitize } from "../../core/sanitize.js";
+import { clamp } from "../../core/time.js";
 
 export const LEFT = 84;
-export const TOP = 18;
-export const BOTTOM = 22;
+const TOP = 18;
+const BOTTOM = 22;
 /** Lines are clipped at this x coordinate, which is beyond the width of any canvas. */
 const CLIP_PX = 9999;
 const BROADCAST_PX = 130;
@@ -18,38 +18,30 @@ const LABELED_MAX = 80;
 /** The width of the arrow of a message that has not arrived. */
 const PENDING_PX = 70;
 
-/** @typedef {Pick<import("../core/lanes.js").Scene, "arrows"|"bars"|"dots">} Scene */
+/** @typedef {Pick<import("../../core/lanes.js").Scene, "arrows"|"bars"|"dots">} Scene */
 /**
- * @typedef {object} Lanes
+ * @typedef {object} LaneList
  * @property {string[]} names
  * @property {string[]} halted For each lane, "down", "paused" or "".
  * @property {number[]} boundaries The lanes above which a partition lies.
- * @property {(lane: number) => number} yOf
  */
+/** @typedef {LaneList & {yOf: (lane: number) => number}} Lanes */
 /**
  * @typedef {{x: number, y: number, n: number}} Mark The clickable position of an event, in pixels.
  */
 
 /**
- * Returns the function that maps a lane to its y coordinate.
- * @param {number} count
- * @param {{height: number}} picture Its height is read at each call, because begin() updates it.
- */
-export function laneHeights(count, picture) {
-  return (/** @type {number} */ lane) =>
-    TOP + ((lane + 0.2) * (picture.height - TOP - BOTTOM)) / (Math.max(count, 1) - 0.4);
-}
-
-/**
  * Paints the lanes with their messages. Returns the clickable positions and the painted labels.
  * @param {CanvasRenderingContext2D} context
  * @param {Scene} scene
- * @param {Lanes} lanes
+ * @param {LaneList} list
  * @param {(us: number, n: number) => number} axis
  * @param {{width: number, height: number}} size
  * @param {{cursorEnd: number, chain: number[]}} cursor See Store.
  */
-export function paintScene(context, scene, lanes, axis, { width, height }, { cursorEnd, chain }) {
+export function paintScene(context, scene, list, axis, { width, height }, { cursorEnd, chain }) {
+  const spacing = (height - TOP - BOTTOM) / (Math.max(list.names.length, 1) - 0.4);
+  const lanes = { ...list, yOf: (/** @type {number} */ lane) => TOP + (lane + 0.2) * spacing };
   const right = width - 4;
   paintPartitions(context, lanes, width);
   context.save();
@@ -138,27 +130,31 @@ function paintPartitions(context, { boundaries, yOf }, width) {
 }
 
 /**
+ * Paints the times below the lanes, each with a vertical line.
  * @param {CanvasRenderingContext2D} context
- * @param {number} start
- * @param {number} span
- * @param {(us: number, n: number) => number} axis
- * @param {number} height
- * @param {number} zero The time in µs that is labeled 0.
+ * @param {{x: number, text: string}[]} times
+ * @param {{width: number, height: number}} size
  */
-export function paintTicks(context, start, span, axis, height, zero) {
-  let digits = 1;
-  if (span < 20_000) digits = 4;
-  else if (span < 2e6) digits = 2;
+export function paintTimes(context, times, { width, height }) {
+  const labels = new Labels(context, width);
+  context.strokeStyle = themeColor("line");
   context.lineWidth = 1;
-  context.textAlign = "center";
-  for (const us of ticks(start - zero, start + span - zero, 6)) {
-    const x = axis(us + zero, -1);
-    context.strokeStyle = themeColor("line");
-    line(context, x, TOP - 6, x, height - BOTTOM + 4);
-    context.fillStyle = themeColor("muted");
-    context.fillText(`${(us / 1e6).toFixed(digits)} s`, x, height - 6);
+  for (const { x, text } of times) {
+    line(context, x, TOP, x, height - BOTTOM);
+    labels.paint(text, themeColor("muted"), [[x, height - 12]]);
   }
-  context.textAlign = "left";
+}
+
+/**
+ * @param {CanvasRenderingContext2D} context
+ * @param {number} x
+ * @param {number} height
+ */
+export function paintCursor(context, x, height) {
+  if (x < LEFT - 1) return;
+  context.strokeStyle = themeColor("info");
+  context.lineWidth = 2;
+  line(context, x, 4, x, height - BOTTOM + 4);
 }
 
 /**
@@ -190,7 +186,7 @@ function paintBars(context, scene, axis, lanes) {
  * paths of plain one-pixel lines, which a browser without a GPU paints in a third of the time.
  * @param {CanvasRenderingContext2D} context
  * @param {number} cursorEnd The ordinal from which events are faded.
- * @param {import("../core/lanes.js").Arrow[]} arrows
+ * @param {import("../../core/lanes.js").Arrow[]} arrows
  * @param {(us: number, n: number) => number} axis
  * @param {Lanes} lanes
  * @param {Set<number>} chain The ordinals of the selected event and its causes.
@@ -248,7 +244,7 @@ export function paintArrows(context, cursorEnd, arrows, axis, lanes, chain) {
   return marks;
 }
 
-/** @param {import("../core/lanes.js").Arrow} arrow */
+/** @param {import("../../core/lanes.js").Arrow} arrow */
 function colorOf({ lost, routine, kind }) {
   if (lost) return themeColor("bad");
   if (routine) return themeColor("edge");
@@ -258,7 +254,7 @@ function colorOf({ lost, routine, kind }) {
 /**
  * Returns the ends of an arrow. A message that has not arrived ends short of its recipient's lane,
  * and a lost one short of the first partition on its way.
- * @param {import("../core/lanes.js").Arrow} arrow
+ * @param {import("../../core/lanes.js").Arrow} arrow
  * @param {(us: number, n: number) => number} axis
  * @param {Lanes} lanes
  */
@@ -276,7 +272,7 @@ function endsOf({ sent, sentAt, end, endAt, from, to, lost }, axis, { boundaries
 }
 
 /** Paints labels so that none covers another. A label for which no place is free is omitted. */
-export class Labels {
+class Labels {
   /**
    * @param {CanvasRenderingContext2D} context
    * @param {number} right
@@ -316,7 +312,7 @@ export class Labels {
 
   /**
    * Labels an arrow near the follower's lane, where the arrows of a broadcast are far apart.
-   * @param {import("../core/lanes.js").Arrow} arrow
+   * @param {import("../../core/lanes.js").Arrow} arrow
    * @param {(us: number, n: number) => number} axis
    * @param {Lanes} lanes
    */
@@ -381,7 +377,7 @@ function cross(context, x, y) {
  * @param {number} x2
  * @param {number} y2
  */
-export function line(context, x1, y1, x2, y2) {
+function line(context, x1, y1, x2, y2) {
   context.beginPath();
   addClippedLine(context, x1, y1, x2, y2);
   context.stroke();
