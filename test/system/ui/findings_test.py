@@ -92,9 +92,9 @@ class Findings(unittest.TestCase):
         pathlib.Path(node.log_path("delay")).write_text(str(ms), encoding="ascii")
 
     def expect(self, cause, nodes, text):
-        """Waits until the home view shows `cause` for exactly `nodes`, and requires the same of the client."""
+        """Waits until Health shows `cause` for exactly `nodes`, and requires the same of the client."""
         expected = sorted((cause, node.id) for node in nodes)
-        wait_until(f"{expected} in the home view", lambda: expected == sorted(
+        wait_until(f"{expected} in Health", lambda: expected == sorted(
             (card["cause"], card["members"]) for card in self.view()["findings"]
             if text in card["text"] and card["members"] in card["text"]), DETECTION_S, 0.2)
         self.assertEqual(len(self.view()["findings"]), len(expected), self.view())
@@ -182,7 +182,7 @@ class Findings(unittest.TestCase):
                        "-CA ../ca.crt -CAkey ../ca.key -out new.crt && mv new.crt tls.crt",
                        shell=True, cwd=self.cluster.certs(node.id), check=True, capture_output=True)
         self.expect("peer-certificate", [node], "expires in")
-        wait_until("the expiry in the home view", lambda: [True] == [
+        wait_until("the expiry in Health", lambda: [True] == [
             f"certificate of {node.id} expired" in card["text"] for card in self.view()["findings"]], DETECTION_S, 0.2)
         wait_until("the expiry in the client", lambda: b"has expired." in self.cluster.client("status").stdout)
         self.assertEqual(self.client_findings(), [("peer-certificate", node.id)])

@@ -41,7 +41,7 @@ async function signIn(page, user) {
   await see(page, ".console-head", /Sign out/);
   const [response] = await Promise.all([
     page.waitForResponse((other) => other.request().postData()?.includes("/vizor/findings")),
-    go(page, "story"),
+    go(page, "view=health"),
   ]);
   return response.text();
 }
@@ -49,7 +49,7 @@ async function signIn(page, user) {
 async function signOut(page) {
   await go(page, "view=clients");
   await press(page, "Sign out");
-  await go(page, "story");
+  await go(page, "view=health");
 }
 
 test(
@@ -71,7 +71,7 @@ test(
     await go(page, "view=overview");
     await page.waitForSelector('body[data-view="overview"] #headline .level-bad');
     await capture(page, "no-login-overview");
-    await go(page, "story");
+    await go(page, "view=health");
 
     await cluster.kill(survivor);
     await see(page, "#headline", /unknown/);

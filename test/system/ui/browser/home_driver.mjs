@@ -1,4 +1,4 @@
-// Lets findings_test.py read the home view. Usage: node home_driver.mjs VIZOR_URL
+// Lets findings_test.py read the Health view. Usage: node home_driver.mjs VIZOR_URL
 //
 // Responds to each line on stdin with one line of JSON. An empty line requests the contents of the
 // view. Any other line is a name under which to save screenshots in both widths and themes; the
@@ -11,7 +11,7 @@ import { ARTIFACTS, openBrowser, openTab } from "./browser.mjs";
 import { layoutProblems } from "./layout.mjs";
 
 // Runs in the browser.
-function readHomeView() {
+function readHealth() {
   const all = (selector) => [...document.querySelectorAll(selector)];
   return {
     findings: all(".finding").map((card) => ({ ...card.dataset, text: card.innerText })),
@@ -39,7 +39,7 @@ const browser = await openBrowser({ reducedMotion: "reduce" });
 try {
   const tab = await openTab(browser, process.argv[2]);
   for await (const name of createInterface({ input: process.stdin })) {
-    const response = name ? capture(tab, name) : tab.page.evaluate(readHomeView);
+    const response = name ? capture(tab, name) : tab.page.evaluate(readHealth);
     console.log(JSON.stringify(await response));
   }
 } finally {

@@ -1,4 +1,4 @@
-// Tests the home view, which shows the incident timeline: its text, readability and navigation in
+// Tests the Health view, which shows the incident timeline: its text, readability and navigation in
 // each cluster state. Screenshots go to build/ui.
 
 import assert from "node:assert/strict";
@@ -139,7 +139,7 @@ test("axe reports no violations in any state, in the light and dark themes", asy
   }
 });
 
-test("the home view shows a leader change", async () => {
+test("Health shows a leader change", async () => {
   await withTimeline(idle, async ({ vizor, page }) => {
     assert.equal(await headline(page), "All is well. node1 is the leader.");
     assert.equal(await page.getAttribute("#headline", "data-leader"), "node1");
@@ -171,52 +171,38 @@ test("the home view shows a leader change", async () => {
 });
 
 test("selecting a step shows the cluster at that time, and the user can return to now", async () => {
-  await withTimeline(idle, async ({ page, url }) => {
-    const [newest, older] = idle.incidents;
+  const [newest, older] = idle.incidents;
+  const verdicts = [
+    { at: older.steps[0].at, title: ["node0 is down."] },
+    { at: older.steps[2].at, title: ["node2 is the leader."], leader: "node2" },
+  ];
+  const moments = verdicts.map((each) => ({ level: "warn", states: {}, faults: [], ...each }));
+  await withTimeline({ ...idle, moments }, async ({ page, url }) => {
+    const isOpen = ({ id }) => page.waitForSelector(`[data-incident="${id}"]`);
     await page.click(`[data-open="${older.id}"]`);
     await waitForText(page, ".open-incident h3", /node0 stopped\. node2 took over after 36.ms\./);
     await page.click('[data-row="2"]');
-    await until(
-      "show the step",
-      async () => (await headline(page)) === "node2 became leader in term 3.",
-    );
-    assert.match(await page.innerText("#source"), /Viewing 21:25:45\.50\s+Back to now/);
+    await waitForText(page, ".facts", /^node2 became leader in term 3\./);
+    assert.equal(await headline(page), "node2 is the leader.");
+    assert.match(await page.innerText(".scrub-end"), /21:25:45\.50[^]*Back to now/);
     assert.equal(await page.getAttribute("#headline", "data-leader"), "node2");
-    await until("put the step in the URL", () => /row=2/.test(page.url()));
-    const { hash } = new URL(page.url());
-    const other = await newTab(url + hash);
-    await until(
-      "open the link",
-      async () => (await headline(other.page)) === "node2 became leader in term 3.",
-    );
+    const other = await newTab(url + new URL(page.url()).hash);
+    await other.page.waitForSelector(`[data-incident="${older.id}"] [data-row="2"][aria-current]`);
+    assert.equal(await headline(other.page), "node2 is the leader.");
     await other.page.close();
-    await page.click("#source button");
-    await until(
-      "return to now",
-      async () => (await headline(page)) === "All is well. node1 is the leader.",
-    );
-    assert.equal(await page.getAttribute(".open-incident", "data-incident"), older.id);
+    await page.click("#follow");
+    await waitForText(page, "#headline", /^All is well\. node1 is the leader\./);
+    await isOpen(older);
     await page.keyboard.press("]");
-    await until(
-      "open the newer incident",
-      async () => (await page.getAttribute(".open-incident", "data-incident")) === newest.id,
-    );
+    await isOpen(newest);
     await page.keyboard.press("[");
     await page.keyboard.press("ArrowRight");
-    await until(
-      "show the first step",
-      async () => (await headline(page)) === "node0, the leader, stopped.",
-    );
+    await waitForText(page, ".facts", /^node0, the leader, stopped\./);
+    assert.equal(await headline(page), "node0 is down.");
     await page.keyboard.press("Space");
-    await until(
-      "play",
-      async () => (await headline(page)) === "node2 requested votes, and node1 agreed.",
-    );
-    await page.keyboard.press("Escape");
-    await until(
-      "stop playing",
-      async () => (await headline(page)) === "All is well. node1 is the leader.",
-    );
+    await page.waitForSelector('[data-row="2"][aria-current]');
+    await page.keyboard.press("l");
+    await waitForText(page, "#headline", /^All is well\. node1 is the leader\./);
   });
 });
 
@@ -237,7 +223,7 @@ test("an incident is copied as plain text", async () => {
   });
 });
 
-test("a link in a step opens its evidence event, and Back returns to the timeline", async () => {
+test("a link in a step opens its evidence event, and Health then shows that step", async () => {
   const events = recordedEvents();
   const evidence = events.find((one) => one.type === "role.change" && one.d.to === "leader");
   const [incident] = idle.incidents;
@@ -256,7 +242,7 @@ test("a link in a step opens its evidence event, and Back returns to the timelin
   };
   await withTimeline(
     timeline,
-    async ({ vizor, page }) => {
+    async ({ page }) => {
       await page.click('.stop a:text-is("the evidence")');
       await until(
         "go to the event",
@@ -266,9 +252,9 @@ test("a link in a step opens its evidence event, and Back returns to the timelin
       );
       await waitForText(page, "#headline", /^No failure is known\. node0 is the leader\./);
       assert.equal(await page.getAttribute("body", "data-view"), "events");
-      await page.click('#tabs [data-view="story"]');
+      await page.click('#tabs [data-view="health"]');
       await until("return to the timeline", async () => page.isVisible(".open-incident"));
-      await until("select the step", async () => (await headline(page)) === "the evidence link.");
+      await page.waitForSelector(".stop [aria-current]");
       await page.click('[data-closer="overview"]');
       await until("show the log", async () => page.isVisible("vizor-grid"));
     },
@@ -276,41 +262,18 @@ test("a link in a step opens its evidence event, and Back returns to the timelin
   );
 });
 
-test("an old cached state is not shown", async () => {
-  await withTimeline(idle, async ({ vizor, page }) => {
-    assert.equal(await page.isVisible('[data-closer="metrics"]'), true);
-    await page.addInitScript("{ const now = Date.now; Date.now = () => now() + 60_000; }");
-    vizor.unresponsive = true;
-    await page.reload();
-    await waitForText(page, "#source", /connecting/);
-    assert.doesNotMatch(await page.innerText("body"), /All is well/);
-  });
-});
-
-test("the timeline stays visible without a connection, even in a new tab", async () => {
-  await withTimeline(idle, async ({ vizor, url, page }) => {
-    await page.reload(); // The UI caches the timeline when it is unloaded.
-    vizor.unresponsive = true;
-    const next = await newTab(url);
-    await until(
-      "show the cached timeline",
-      async () => (await headline(next.page)) === "All is well. node1 is the leader.",
-    );
-    assert.match(await next.page.innerText("#source"), /connecting/);
-    await next.page.close();
+test("without a connection the incidents stay visible, and the present is not claimed", async () => {
+  await withTimeline(killed, async ({ vizor, page }) => {
     await vizor.stop();
     await waitForText(page, "#banner", /Not connected since \d\d:\d\d:\d\d\. Retrying\./);
-    assert.equal(await headline(page), "All is well. node1 is the leader.");
-    vizor.unresponsive = false;
-    vizor.timeline = killed;
+    assert.equal(await headline(page), "vizor is unreachable.");
+    await waitForText(page, ".open-incident", /Ongoing at this moment.*node0 stopped/);
+    vizor.timeline = idle;
     assert.equal(await page.isVisible("#retry"), true);
     await vizor.start();
     // An automatic retry may hide the button first, and click() would then wait for it forever.
-    await page.dispatchEvent("#retry", "click");
-    await until(
-      "reconnect",
-      async () => (await headline(page)) === "node0 is down. node2 is the leader.",
-    );
+    await page.evaluate(() => document.querySelector("#retry")?.click());
+    await waitForText(page, "#headline", /^All is well\. node1 is the leader\./);
     assert.equal(await page.isHidden("#banner"), true);
   });
 });
@@ -346,7 +309,7 @@ test("a replayed recording is shown in the past tense", async () => {
       assert.doesNotMatch(await page.innerText("#story"), / ago|Ongoing/);
       await waitForText(page, "vizor-closer", /1 of 2 invariants hold, 1 unknown/);
       await page.click('[data-row="1"]');
-      await waitForText(page, "#source", /To the end/);
+      await waitForText(page, "#follow", /To the end/);
       await page.click('[data-closer="events"]');
       await waitForText(page, "#events-summary", /of [1-9]/);
       await page.click('#tabs [data-view="checks"]');

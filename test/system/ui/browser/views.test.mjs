@@ -1,15 +1,16 @@
-// Tests the advanced views on a recording of five real nodes: links, stepping, causes, dropped
+// Tests the views of events on a recording of five real nodes: links, stepping, causes, dropped
 // files, and accessibility in every theme and size. Screenshots go to build/ui.
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
-import { VIEWS } from "../../../../viz/ui/core/view_registry.js";
 import { recordedText } from "../recorded.mjs";
 import { axeViolations } from "./axe.mjs";
 import { ARTIFACTS, EVENTS } from "./browser.mjs";
 import { withRecording } from "./fixtures.mjs";
 import { drop, showView, until, waitForCursor, waitForText } from "./helpers.mjs";
+
+const VIEWS = ["overview", "events", "checks", "metrics"];
 
 test("a link restores the cursor position in every view", async () => {
   await withRecording(
@@ -30,7 +31,7 @@ test("a link restores the cursor position in every view", async () => {
         await page.screenshot({ path: join(ARTIFACTS, `${name}-dark.png`) });
       }
       await until("put the view in the URL", () =>
-        page.evaluate(() => location.hash.startsWith("#at=node0/1/1051&n=2420&view=metrics")),
+        /#view=metrics&.*at=node0\/1\/1051&n=2420/.test(page.url()),
       );
       await showView(page, "events");
       await waitForText(page, "vizor-inspector", /node0 truncates entries 15 to 17/);
