@@ -1,8 +1,9 @@
 // Polls one of vizor's endpoints for as long as a view draws its data.
 
 import { bdi, h } from "./html.js";
+import { keepInExport } from "./kept.js";
 import { page } from "./page.js";
-import { isConnected, store } from "./shell.js";
+import { isConnected, store, timeline } from "./shell.js";
 import { fetchOk } from "./source.js";
 
 const TIMEOUT_MS = 10_000;
@@ -15,6 +16,8 @@ export class Poll {
   error = "";
   #run = "";
   #isDue = true;
+  /** @type {T|null} */
+  #exported = null;
 
   /**
    * @param {number} pauseMs The time from a response to the next request.
@@ -27,15 +30,26 @@ export class Poll {
     this.merge = merge;
   }
 
-  /** Returns `value`, and sends a request if one is due. Call it in every render. */
+  /**
+   * Makes the data part of an export, whichever view the export starts in. Returns this poll.
+   * @param {string} name
+   */
+  exportAs(name) {
+    const fetchValue = () => (timeline.file ? null : this.#refresh().catch(() => null));
+    this.#exported = keepInExport(name, fetchValue) ?? null;
+    return this;
+  }
+
+  /** Returns the data or null, and sends a request if one is due. Call it in every render. */
   read() {
+    if (timeline.source !== "") return timeline.file ? null : this.#exported;
     this.#forgetOtherLog();
     if (this.#isDue && isConnected() && !document.hidden) void this.#repeat();
     return this.value;
   }
 
   /** Sends a request now, and returns the new value. Throws if the request fails. */
-  async refresh() {
+  async #refresh() {
     this.#forgetOtherLog();
     const [run, known] = [this.#run, this.value];
     const signal = AbortSignal.timeout(TIMEOUT_MS);
@@ -53,7 +67,7 @@ export class Poll {
 
   async #repeat() {
     this.#isDue = false;
-    await this.refresh().catch((error) => {
+    await this.#refresh().catch((error) => {
       const isSilent = error instanceof TypeError || error.name === "TimeoutError";
       this.error = isSilent ? "vizor did not respond" : error.message;
     });

@@ -121,12 +121,17 @@ test("a click, a selection and an open finding survive new data", async () => {
     };
     await waitForText(page, "vizor-members", /last minute/);
     await page.click(".finding summary");
+    await page.setViewportSize({ width: 1280, height: 625 });
+    await page.evaluate(() => scrollTo(0, 400));
     for (const row of [1, 0, 1, 0]) {
       await page.hover(`[data-row="${row}"]`);
+      const { y } = await page.locator(`[data-row="${row}"]`).boundingBox();
       await page.mouse.down();
       await update();
       await page.mouse.up();
       await page.waitForSelector(`[data-row="${row}"][aria-current]`);
+      const after = await page.locator(`[data-row="${row}"]`).boundingBox();
+      assert.ok(Math.abs(after.y - y) < 2, `the step moved from ${y} to ${after.y}`);
     }
     await page.click("#follow");
     await waitForText(page, "vizor-members", /last minute/);

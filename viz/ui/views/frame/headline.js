@@ -132,10 +132,13 @@ export function Announcer({ text }) {
   const [announced, announce] = useState("");
   const dueAt = useRef(0);
   useEffect(() => {
-    const timer = setTimeout(() => {
-      dueAt.current = Date.now() + ANNOUNCE_EVERY_MS;
-      announce(text);
-    }, dueAt.current - Date.now());
+    const timer = setTimeout(
+      () => {
+        dueAt.current = Date.now() + ANNOUNCE_EVERY_MS;
+        announce(text);
+      },
+      Math.max(dueAt.current - Date.now(), 0),
+    );
     return () => clearTimeout(timer);
   }, [text]);
   return h("p", { id: "announcer", class: "unseen", role: "status" }, announced);

@@ -22,7 +22,7 @@ const eventCounts = new Poll(
   () => `histogram?all&bins=${BINS}`,
   (/** @type {{bins: Record<string, number>[]}} */ { bins }) =>
     bins.map((types) => Object.values(types).reduce((sum, count) => sum + count, 0)),
-);
+).exportAs("eventCounts");
 
 /**
  * @param {string} view

@@ -3,7 +3,6 @@
 
 import { transferLeadership } from "../../console/actions.js";
 import { bdi, h, useLayoutEffect } from "../../core/html.js";
-import { keepInExport } from "../../core/kept.js";
 import { page } from "../../core/page.js";
 import { Poll, pollFailure } from "../../core/poll.js";
 import { sanitize } from "../../core/sanitize.js";
@@ -71,11 +70,7 @@ const COLUMNS = [
 ];
 
 /** @type {Poll<Reports>} */
-const poll = new Poll(POLL_MS, () => "members");
-// An export can start in any view, so the latest response may be old or missing.
-const exported = keepInExport("members", () =>
-  timeline.file ? null : poll.refresh().catch(() => null),
-);
+const poll = new Poll(POLL_MS, () => "members").exportAs("members");
 
 /**
  * The members share one scale, so that an outlier stands out.
@@ -156,8 +151,7 @@ function memberRow({ id, role }, reports, address, findings) {
 /** @param {{findings: Finding[]}} props The findings as of the shown moment. */
 export function Members({ findings }) {
   const at = shownAt();
-  let latest = poll.read();
-  if (timeline.source !== "") latest = timeline.file ? null : (exported ?? null);
+  const latest = poll.read();
   const failure = pollFailure("figures", poll);
   const pullError = latest?.pull_error ?? "";
   // The banner shows this error, which only the polling of this table keeps up to date.
