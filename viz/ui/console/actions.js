@@ -1,154 +1,86 @@
 // The dialogs that change the cluster. Each write requires the key to be as the viewer has seen it.
 
-import { createDialog, el, muted } from "../core/dom.js";
+import { h, muted, useMemo, useState } from "../core/html.js";
+import { page } from "../core/page.js";
 import { sanitize } from "../core/sanitize.js";
 import { formatCount } from "../core/time.js";
-import { call, compareAndSwap, session } from "./api.js";
-import { fromText, hexOf, keyText, leaseText, parseKey, toText } from "./bytes.js";
-import { button, failure, keyLink, shell } from "./parts.js";
+import { call, compareAndSwap, describe } from "./api.js";
+import {
+  fromHex,
+  fromText,
+  keyText,
+  leaseText,
+  plainText,
+  restoreLineEnds,
+  toHex,
+} from "./bytes.js";
+import { field, Form, openConsoleDialog, openForm } from "./form.js";
+import { button, keyLink, loaded, moveTo } from "./parts.js";
+import { useRead } from "./reads.js";
 
-/** @typedef {import("./bytes.js").Bytes} Bytes */
 /** @typedef {import("./api.js").Change} Change */
-/** @typedef {import("./api.js").Write} Write */
-/** @typedef {import("../core/dom.js").Child} Child */
 
 const CONFLICT =
   "The key has changed since you opened it, so nothing was written. Close this " +
   "dialog to see the new version.";
+const DELETING =
+  "It can be restored until the history is compacted. Delete a Kubernetes object with " +
+  "kubectl: deleting it here bypasses its finalizers, and volumes can be lost.";
 
-/**
- * Opens a dialog with a form. The view is read again when it closes.
- * @param {string} title
- * @param {Child[]} content
- * @param {string} label The text of the button that runs `submit`.
- * @param {() => Promise<unknown>} submit The dialog stays open if it throws or returns false.
- */
-export function openForm(title, content, label, submit) {
-  const problem = el("div");
-  const confirm = el("button", { class: "primary" }, label);
-  const form = el("form", {}, ...content, problem, confirm);
-  const dialog = createDialog(title, form);
-  dialog.className = "console";
-  form.addEventListener("submit", async (event) => {
-    event.preventDefault();
-    confirm.disabled = true;
-    problem.replaceChildren();
-    try {
-      if ((await submit()) !== false) dialog.close();
-    } catch (error) {
-      problem.append(failure(error));
-    }
-    confirm.disabled = false;
-  });
-  dialog.addEventListener("close", () => {
-    dialog.remove();
-    shell.refresh();
-  });
-  document.body.append(dialog);
-  dialog.showModal();
-  /** @type {HTMLElement|null} */ (form.querySelector("input, textarea, select"))?.focus();
-  return confirm;
-}
-
-/**
- * @param {string} label
- * @param {HTMLElement} control
- */
-export function field(label, control) {
-  Object.assign(control, { spellcheck: false, autocapitalize: "off" });
-  return el("label", {}, label, control);
-}
-
-/** @param {Write} write */
+/** @param {import("./api.js").Write} write */
 async function writeKey(write) {
   if (await compareAndSwap(write)) return;
   throw new Error(write.modRevision === 0 ? "The key exists, so nothing was written." : CONFLICT);
 }
 
-/** @param {string} text */
-function parseHex(text) {
-  const digits = text.replace(/\s/g, "");
-  if (/[^0-9a-f]/i.test(digits) || digits.length % 2 !== 0) {
-    throw new Error("The value must consist of pairs of hexadecimal digits.");
-  }
-  return digits.replace(/../g, (hex) => String.fromCharCode(parseInt(hex, 16)));
-}
-
-export function signIn() {
-  const user = el("input");
-  const secret = el("input", { type: "password" });
-  openForm(
-    "Sign in to the cluster",
-    [
-      field("User (empty for a token)", user),
-      field("Password or token", secret),
-      muted("This tab keeps the token in memory, and vizor only passes it on."),
-    ],
-    "Sign in",
-    async () => {
-      const credentials = JSON.stringify({ user: user.value, password: secret.value });
-      session.token = user.value
-        ? (await call("POST", "login", {}, credentials)).token
-        : secret.value.trim();
-      try {
-        session.user = (await call("GET", "login")).name;
-      } catch (error) {
-        session.token = "";
-        session.user = "";
-        throw error;
-      }
-    },
-  );
-}
-
-/** @param {Bytes} prefix */
+/** @param {import("./bytes.js").Bytes} prefix */
 export function createKey(prefix) {
-  const shown = keyText(prefix);
-  const name = el("input", { value: shown });
-  const text = el("textarea");
-  openForm("New key", [field("Key", name), field("Value", text)], "Create", async () => {
-    // The prefix itself may contain text that looks like an escape.
-    const rest = name.value.startsWith(shown) ? name.value.slice(shown.length) : null;
-    const key = rest === null ? parseKey(name.value) : prefix + parseKey(rest);
-    await writeKey({ key, modRevision: 0, value: fromText(text.value), lease: undefined });
-    location.hash = keyLink("key", key).hash;
+  const shown = sanitize(keyText(prefix), Infinity);
+  const fields = [
+    field("Key", "input", { name: "key", defaultValue: shown }),
+    field("Value", "textarea", { name: "text" }),
+  ];
+  openForm("New key", fields, "Create", async (textOf) => {
+    const name = textOf("key");
+    // The prefix may have bytes that cannot be typed, so its text stands for it.
+    const key = name.startsWith(shown)
+      ? prefix + fromText(name.slice(shown.length))
+      : fromText(name);
+    await writeKey({ key, modRevision: 0, value: fromText(textOf("text")), lease: undefined });
+    page.go(moveTo("key", key));
   });
 }
 
-/**
- * A text area would change carriage returns, so such a value is edited as bytes too.
- * @param {Change} current
- * @param {boolean} isSecret
- */
-export function editKey({ key, revision, value = "", lease }, isSecret) {
-  const text = /[\0-\x08\x0b-\x1f]/.test(value) ? null : toText(value);
-  const area = el("textarea");
-  area.value = text ?? value.replace(/[^]/g, (byte) => `${hexOf(byte)} `);
-  const editor = field(text === null ? "Value, in hexadecimal" : "Value", area);
-  const reveal = button("Show this Secret", () => reveal.replaceWith(editor));
-  openForm("Edit key", [keyLink("key", key), isSecret ? reveal : editor], "Save", () =>
-    writeKey({
-      key,
-      modRevision: revision,
-      lease,
-      value: (text === null ? parseHex : fromText)(area.value),
-    }),
-  );
+/** @param {{current: Change}} props */
+function Editor({ current: { key, revision, value = "", lease } }) {
+  const [isRevealed, setRevealed] = useState(false);
+  const description = useRead(() => describe(key, value), [], { isFixed: true });
+  // A text area would turn a lone carriage return into a line end.
+  const text = useMemo(() => (/\r(?!\n)/.test(value) ? null : plainText(value)), []);
+  const defaultValue = useMemo(() => text ?? toHex(value), []);
+  /** @type {import("./form.js").FormProps["submit"]} */
+  const submit = (textOf) => {
+    const edited = textOf("text");
+    const bytes = text === null ? fromHex(edited) : fromText(restoreLineEnds(edited, text));
+    return writeKey({ key, modRevision: revision, lease, value: bytes });
+  };
+  return loaded(description, ({ is_secret: isSecret }) => {
+    if (isSecret && !isRevealed) return button("Show this Secret", () => setRevealed(true));
+    const label = text === null ? "Value, in hexadecimal" : "Value";
+    const area = field(label, "textarea", { name: "text", defaultValue });
+    return h(Form, { label: "Save", submit }, keyLink("key", key), area);
+  });
+}
+
+/** @param {Change} current */
+export function editKey(current) {
+  openConsoleDialog("Edit key", () => h(Editor, { current }));
 }
 
 /** @param {Change} current */
 export function deleteKey({ key, revision }) {
-  openForm(
-    "Delete key",
-    [
-      keyLink("key", key),
-      muted(
-        "It can be restored until the history is compacted. Delete a Kubernetes object with " +
-          "kubectl: deleting it here bypasses its finalizers, and volumes can be lost.",
-      ),
-    ],
-    "Delete",
-    () => writeKey({ key, modRevision: revision, value: undefined, lease: undefined }),
+  openForm("Delete key", [keyLink("key", key), muted(DELETING)], "Delete", () =>
+    writeKey({ key, modRevision: revision, value: undefined, lease: undefined }),
   );
 }
 
@@ -157,41 +89,20 @@ export function deleteKey({ key, revision }) {
  * @param {number} keys
  */
 export function revokeLease(lease, keys) {
-  openForm(
-    "Revoke lease",
-    [
-      el(
-        "p",
-        {},
-        `This deletes all keys of lease ${leaseText(lease)}, currently ` +
-          `${formatCount(keys)}. Its holder loses its locks, and may not notice at once.`,
-      ),
-    ],
-    "Revoke",
-    () => call("DELETE", `leases/${lease}`),
-  );
+  const text =
+    `This deletes all keys of lease ${leaseText(lease)}, currently ${formatCount(keys)}. ` +
+    "Its holder loses its locks, and may not notice at once.";
+  openForm("Revoke lease", [h("p", {}, text)], "Revoke", () => call("DELETE", `leases/${lease}`));
 }
 
 /** @param {string[]} followers */
 export function transferLeadership(followers) {
-  const target = el(
-    "select",
-    {},
-    ...followers.map((name) => el("option", { value: name }, sanitize(name))),
+  const options = followers.map((name) => h("option", { value: name }, sanitize(name)));
+  const content = [
+    h("label", {}, "New leader", h("select", { name: "to" }, options)),
+    muted("Writes pause briefly during the transfer."),
+  ];
+  openForm("Transfer leadership", content, "Transfer", (textOf) =>
+    call("POST", "leader/transfer", { to: fromText(textOf("to")) }),
   );
-  openForm(
-    "Transfer leadership",
-    [field("New leader", target), muted("Writes pause briefly during the transfer.")],
-    "Transfer",
-    () => call("POST", "leader/transfer", { to: fromText(target.value) }),
-  );
-}
-
-/**
- * Returns a button that opens one of these dialogs, or null unless vizor allows changes.
- * @param {string} text
- * @param {() => void} open
- */
-export function writeButton(text, open) {
-  return session.allowsWrites ? button(text, open) : null;
 }

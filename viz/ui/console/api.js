@@ -14,6 +14,7 @@ import { encodeBytes, fromText } from "./bytes.js";
  * @property {Bytes} [value]
  * @property {string} [lease]
  * @property {number} [version]
+ * @property {number} [size]
  * @property {string} [time]
  * @property {string} [not_before] In an archive: the change was made between this and `time`.
  * @property {string} [generation] In an archive.
@@ -32,6 +33,10 @@ import { encodeBytes, fromText } from "./bytes.js";
  * @property {Bytes|undefined} value Undefined to delete the key.
  * @property {string|undefined} lease
  */
+/** @typedef {{key: Bytes, value?: Bytes, lease?: string, create_revision: number}} Stored */
+
+/** A prefix of this length fits in a member's URL, even if every byte is percent-encoded. */
+export const URL_PREFIX_MAX = 1200;
 
 const BYTES_FIELD = /^(key|value|prefix|range_end)(_base64)?$/;
 
@@ -42,8 +47,10 @@ const UNIT_MS = { s: 1e3, m: 60e3, h: 3600e3, d: 86400e3 };
 export const session = {
   token: "",
   user: "",
-  allowsWrites: false,
-  isStale: false,
+  /** True if signing in has created the token, which signing out then revokes. */
+  ownsToken: false,
+  /** The number of responses that no quorum has confirmed. */
+  staleReads: 0,
   /**
    * The moment of the archive that all reads use; null for a cluster.
    * @type {{generation: string, revision: number, path: string, hasGaps: boolean}|null}
@@ -92,31 +99,82 @@ export function parseResponse(text) {
  * @param {Record<string, Bytes|number|undefined>} [query]
  * @param {string} [body]
  * @param {string} [node] The member that must receive the request; by default, one with a quorum.
+ * @param {string} [token]
  * @returns {Promise<any>}
  */
-export async function call(method, path, query = {}, body = "", node = "") {
+export async function call(method, path, query = {}, body = "", node = "", token = session.token) {
   const { generation, revision } = session.moment ?? {};
   const parameters = Object.entries({ ...query, at_generation: generation, at_revision: revision })
     .filter(([, value]) => value !== undefined)
     .map(([name, value]) => `${name}=${encodeBytes(String(value))}`);
   const search = parameters.length > 0 ? `?${parameters.join("&")}` : "";
   const target = `${path.startsWith("/") ? "" : "/v1/"}${path}${search}`;
-  const token = method === "POST" && path === "login" ? "" : session.token;
-  const response = await postJson("api/store", { method, target, body, token, node }).catch(() => {
-    throw new ApiError(
-      "no_response",
-      "vizor did not respond" +
-        (method === "GET" || path === "/vizor/describe"
-          ? ""
-          : ", so the change may or may not have been made"),
-    );
+  const request = { method, target, body, token, node };
+  const response = await postJson("api/store", request).catch(() => {
+    const isRead = method === "GET" || path === "/vizor/describe";
+    const outcome = isRead ? "" : ", so the change may or may not have been made";
+    throw new ApiError("no_response", `vizor did not respond${outcome}`);
   });
   const result = parseResponse((await response.text()).trim() || "{}");
   if (!response.ok) {
     throw new ApiError(result.error?.code ?? "", result.error?.message ?? "", response.status);
   }
-  session.isStale ||= response.headers.has("X-Graftd-Stale");
+  if (response.headers.has("X-Graftd-Stale")) session.staleReads += 1;
   return result;
+}
+
+/** @param {unknown} error */
+export const isDenial = (error) => error instanceof ApiError && error.isDenial;
+
+/**
+ * Returns a page of the existing keys with `prefix`, and the `after` of the next page, if any.
+ * @param {Bytes} prefix
+ * @param {{limit: number, keys?: "", after?: Bytes}} query
+ * @returns {Promise<{items: Stored[], next: {after: Bytes}|undefined}>}
+ */
+export async function readKeys(prefix, query) {
+  // The prefix must fit in a URL, unlike `after`, so a longer one is applied here.
+  const start = prefix.length > URL_PREFIX_MAX ? prefix.slice(0, -1) : undefined;
+  const range = { prefix: prefix.slice(0, URL_PREFIX_MAX), after: start, timeout: "30s" };
+  /** @type {{keys: Stored[], more?: boolean}} */
+  const { keys, more } = await call("GET", "kv", { ...range, ...query });
+  const after = keys.at(-1)?.key ?? "";
+  const hasMore = more && (after < prefix || after.startsWith(prefix));
+  const items = keys.filter(({ key }) => key.startsWith(prefix));
+  return { items, next: hasMore ? { after } : undefined };
+}
+
+/**
+ * Returns a page of changes, newest first, and the position of the next page, if any.
+ * @param {Record<string, Bytes|number|undefined>} query
+ * @returns {Promise<{items: Change[], next: object|undefined}>}
+ */
+export async function readChanges(query) {
+  const { changes, next } = await call("GET", "history", { ...query, timeout: "30s" });
+  return { items: changes, next };
+}
+
+/**
+ * Reads pages until `wanted` items match, there are no more, or `pagesMax` have been read.
+ * @template T
+ * @param {(position: object) => Promise<{items: T[], next: object|undefined}>} readPage
+ * @param {number} wanted
+ * @param {(item: T) => boolean} [matches]
+ */
+export async function scan(readPage, wanted, matches = () => true, pagesMax = Infinity) {
+  /** @type {T[]} */
+  let found = [];
+  /** @type {object|undefined} */
+  let position = {};
+  let searched = 0;
+  for (let pages = 0; position && found.length < wanted && pages < pagesMax; pages += 1) {
+    const { items, next } = await readPage(position);
+    found = found.concat(items.filter(matches));
+    searched += items.length;
+    position = next;
+  }
+  const hasMore = Boolean(position) || found.length > wanted;
+  return { found: found.slice(0, wanted), searched, hasMore };
 }
 
 /**
@@ -152,16 +210,12 @@ export async function compareAndSwap({ key, modRevision, value, lease }) {
  * @param {Bytes} key
  * @param {Bytes} value
  * @param {Bytes} [before]
- * @returns {Promise<{title: string, lines: string[], omitted_lines: number, is_secret: boolean,
+ * @returns {Promise<{title: string, lines: string[], is_truncated: boolean, is_secret: boolean,
  *   is_being_deleted: boolean}>}
  */
 export function describe(key, value, before) {
-  return call(
-    "POST",
-    "/vizor/describe",
-    {},
-    JSON.stringify({ key: btoa(key), value: btoa(value), before: before && btoa(before) }),
-  );
+  const body = { key: btoa(key), value: btoa(value), before: before && btoa(before) };
+  return call("POST", "/vizor/describe", {}, JSON.stringify(body));
 }
 
 /**
@@ -172,7 +226,9 @@ export function describe(key, value, before) {
 export function parseMoment(text) {
   const [, count, unit] = /^(\d+)([smhd]?)$/.exec(text) ?? [];
   if (unit === "" && Number(count) > 0) return { revision: Number(count) };
-  const date = /^\d\d?:/.test(text) ? `${new Date().toDateString()} ${text}` : text;
+  // Date.parse() takes a date without a time as UTC.
+  const local = text.replace(/^\d{4}-\d\d(-\d\d)?$/, "$&T00:00");
+  const date = /^\d\d?:/.test(text) ? `${new Date().toDateString()} ${text}` : local;
   const time = unit ? Date.now() - Number(count) * (UNIT_MS[unit] ?? 0) : Date.parse(date);
   if (unit !== "" && time > 0 && time <= Date.now()) {
     // An archive's times have microseconds, which a Date drops.

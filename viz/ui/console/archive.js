@@ -1,113 +1,117 @@
 // The bar that chooses the moment of an archive, and shows which moments it has. The URL holds
 // the choice as a revision or a time in UTC, which mean the same later and in any time zone.
 
-import { bdi, byId, el, muted } from "../core/dom.js";
+import { bdi, h, muted, useEffect, useLayoutEffect, useState } from "../core/html.js";
+import { page } from "../core/page.js";
 import { formatCount, localizeTimes } from "../core/time.js";
-import { ApiError, call, parseMoment, session } from "./api.js";
-import { archiveHealth } from "./archive_health.js";
-import { button, chosenMoment, failure, shell, timeCell, withMoment } from "./parts.js";
+import { call, parseMoment, session } from "./api.js";
+import { archiveHealth, healthReport } from "./archive_health.js";
+import { failure, loaded, timeCell } from "./parts.js";
+import { useRead } from "./reads.js";
 
-/** @typedef {import("../core/dom.js").Child} Child */
+/** @typedef {import("../core/html.js").Children} Children */
 /**
  * @typedef {{from: string, to: string, first_revision: number, last_revision: number,
  *   bases: number, gap_reason?: string}} Span
  */
 
 const SPANS_SHOWN = 5;
+const HEALTH_POLL_MS = 15_000;
+const PLACEHOLDER = "latest, 26h, 14:05 or a revision";
 
-const input = el("input", { id: "moment", placeholder: "latest, 26h, 14:05 or a revision" });
-const shown = el("span", { role: "status" });
-const inputError = el("div");
-const spanList = el("div", { class: "spans" });
-const form = el(
-  "form",
-  { class: "actions" },
-  el("label", { for: "moment" }, "Show the keys at"),
-  input,
-  el("button", {}, "Go"),
-  shown,
-);
-form.addEventListener("submit", (event) => {
-  event.preventDefault();
-  try {
-    const { revision, time } = parseChoice(input.value.trim());
-    choose(String(revision ?? time ?? ""));
-  } catch (error) {
-    inputError.replaceChildren(failure(error));
-  }
-});
-
-export const archiveBar = el(
-  "section",
-  { class: "archive", "aria-label": "archive" },
-  archiveHealth.element,
-  form,
-  inputError,
-  spanList,
-);
+let openings = 0;
 
 /** @param {string} text */
-function parseChoice(text) {
-  return /^(latest)?$/i.test(text) ? {} : parseMoment(text);
+const parseChoice = (text) => (/^(latest)?$/i.test(text) ? {} : parseMoment(text));
+
+/**
+ * Lists the archive again, which may have grown.
+ * @param {string} moment A revision, a time in UTC, or "" for the latest.
+ */
+export function chooseMoment(moment = page.field("moment")) {
+  openings += 1;
+  page.go({ fields: { moment } });
+  page.changed();
 }
 
-/** @param {string} moment See chosenMoment(). */
-function choose(moment) {
-  if (moment === chosenMoment()) shell.refresh();
-  else location.hash = withMoment(location.hash, moment);
+/** @param {string} choice */
+async function openArchive(choice) {
+  const { path, spans, moment, problem } = await call("GET", "/vizor/archive", parseChoice(choice));
+  return {
+    choice,
+    spans,
+    problem,
+    moment: moment && { ...moment, path, hasGaps: spans.length > 1 },
+  };
+}
+
+/** @param {Span[]} spans */
+function spanList(spans) {
+  const hidden = spans.length - SPANS_SHOWN;
+  const lines = spans.slice(-SPANS_SHOWN).map((span) => {
+    const { from, to, first_revision: first, last_revision: last, gap_reason: gap } = span;
+    const range = span.bases === 0 ? ": no base yet" : `: revisions ${first} to ${last}`;
+    return [
+      gap && h("p", { class: "gone" }, "Gap, because ", bdi(gap, 500), "."),
+      h("p", { class: "muted" }, "From ", timeCell(from), " to ", timeCell(to), range),
+    ];
+  });
+  const older = hidden > 0 && h("p", { class: "muted" }, `${formatCount(hidden)} older spans`);
+  const zone = muted(`Time zone: ${Intl.DateTimeFormat().resolvedOptions().timeZone}`);
+  return h("div", { class: "spans" }, older, lines, zone);
+}
+
+/** @param {{choice: string, moment?: {revision: number, time: string, caveat: string}}} props */
+function MomentForm({ choice, moment }) {
+  const [typed, setTyped] = useState(/** @type {{text: string, error?: unknown}} */ ({ text: "" }));
+  useLayoutEffect(() => setTyped({ text: localizeTimes(choice) }), [choice, openings]);
+  const onSubmit = (/** @type {Event} */ event) => {
+    event.preventDefault();
+    try {
+      const { revision, time } = parseChoice(typed.text.trim());
+      chooseMoment(String(revision ?? time ?? ""));
+    } catch (error) {
+      setTyped({ ...typed, error });
+    }
+  };
+  const onInput = (/** @type {any} */ event) => setTyped({ text: event.currentTarget.value });
+  const shown = moment && [
+    [h("b", {}, `Revision ${moment.revision}`), muted(" · "), timeCell(moment.time)],
+    moment.caveat && h("small", { class: "gone" }, bdi(localizeTimes(moment.caveat), 500)),
+  ];
+  const form = h(
+    "form",
+    { class: "actions", onSubmit },
+    h("label", { for: "moment" }, "Show the keys at"),
+    h("input", { id: "moment", placeholder: PLACEHOLDER, value: typed.text, onInput }),
+    h("button", {}, "Go"),
+    h("span", { role: "status" }, shown),
+  );
+  return [form, Boolean(typed.error) && failure(typed.error)];
 }
 
 /**
- * @param {Child} text
- * @param {string} moment See chosenMoment().
+ * Draws the bar, and below it the view, whose reads all use the chosen moment.
+ * @param {{drawView: () => Children}} props
  */
-export function momentButton(text, moment) {
-  return button(text, () => choose(moment));
-}
-
-/** @param {Span} span */
-function spanLines(span) {
+export function Archive({ drawView }) {
+  const choice = page.field("moment");
+  const opened = useRead(() => openArchive(choice), [choice, openings], { isFixed: true });
+  const data = opened.error || opened.data?.choice !== choice ? undefined : opened.data;
+  session.moment = data?.moment ?? null;
+  useEffect(() => {
+    void archiveHealth.check();
+    const timer = setInterval(() => document.hidden || archiveHealth.check(), HEALTH_POLL_MS);
+    return () => clearInterval(timer);
+  }, [openings]);
+  // An archive that could not be opened is tried again when its health changes.
+  useEffect(() => void (opened.error && chooseMoment()), [archiveHealth.verdict.name]);
+  const form = h(MomentForm, { choice, moment: data?.moment });
+  const spans = opened.data && spanList(opened.data.spans);
   return [
-    span.gap_reason && el("p", { class: "gone" }, "Gap, because ", bdi(span.gap_reason, 500), "."),
-    el(
-      "p",
-      { class: "muted" },
-      "From ",
-      timeCell(span.from),
-      " to ",
-      timeCell(span.to),
-      span.bases === 0
-        ? ": no base yet"
-        : `: revisions ${span.first_revision} to ${span.last_revision}`,
+    h("section", { class: "archive", "aria-label": "archive" }, healthReport(), form, spans),
+    loaded({ ...opened, data }, () =>
+      data?.moment ? drawView() : failure(localizeTimes(data?.problem)),
     ),
   ];
-}
-
-/** Lists the archive again, and pins the chosen moment for all reads. Throws if there is none. */
-export async function openArchive() {
-  const text = chosenMoment();
-  input.value = localizeTimes(text);
-  inputError.replaceChildren();
-  for (const tab of byId("tabs").querySelectorAll("a")) tab.href = withMoment(tab.hash);
-  session.moment = null;
-  shown.replaceChildren();
-  const { path, spans, moment, problem } = await call("GET", "/vizor/archive", parseChoice(text));
-  const hidden = spans.length - SPANS_SHOWN;
-  spanList.replaceChildren(
-    ...el(
-      "div",
-      {},
-      hidden > 0 && el("p", { class: "muted" }, `${formatCount(hidden)} older spans`),
-      ...spans.slice(-SPANS_SHOWN).flatMap(spanLines),
-      muted(`Time zone: ${Intl.DateTimeFormat().resolvedOptions().timeZone}`),
-    ).childNodes,
-  );
-  if (!moment) throw new ApiError("not_in_archive", localizeTimes(problem));
-  session.moment = { ...moment, path, hasGaps: spans.length > 1 };
-  shown.append(
-    el("b", {}, `Revision ${moment.revision}`),
-    muted(" · "),
-    timeCell(moment.time),
-    moment.caveat && el("small", { class: "gone" }, bdi(localizeTimes(moment.caveat), 500)),
-  );
 }

@@ -1,6 +1,7 @@
 // Whether the archive is current and restorable, as `graftd archive status` reports it.
 
-import { bdi, el } from "../core/dom.js";
+import { bdi, h } from "../core/html.js";
+import { page } from "../core/page.js";
 import { localizeTimes } from "../core/time.js";
 import { ApiError, call } from "./api.js";
 import { callout } from "./parts.js";
@@ -11,7 +12,6 @@ import { callout } from "./parts.js";
  */
 /** @typedef {{level: "ok"|"wait"|"warn"|"bad", name: string}} Verdict For the status bar. */
 
-const POLL_MS = 15_000;
 /** @type {Verdict} */
 const UNKNOWN = { level: "wait", name: "an archive" };
 
@@ -37,38 +37,35 @@ function readReport() {
   });
 }
 
-/** @param {Report} report */
-function reportLines({ problems, warnings, is_restorable: isRestorable }) {
-  const line = (/** @type {string} */ clause) => bdi(`${localizeTimes(clause)}.`, 1000);
-  return [
-    ...(isRestorable ? [] : [callout("bad", el("b", {}, "The latest moment cannot be restored."))]),
-    ...problems.map((clause) => callout("bad", "Problem: ", line(clause))),
-    ...warnings.map((clause) => callout("warn", "Warning: ", line(clause))),
-  ];
-}
-
 class ArchiveHealth {
-  element = el("div", { class: "archive-health", role: "status" });
   verdict = UNKNOWN;
-  /** When the next check is due. */
-  checkAt = 0;
+  /** @type {Report|null} */
+  report = null;
   #isChecking = false;
 
-  /** Asks vizor. Returns true if the verdict has changed. */
+  /** Asks vizor. The verdict is unknown while an earlier check hangs on the archive's disk. */
   async check() {
-    this.checkAt = Date.now() + POLL_MS;
-    if (this.#isChecking) {
-      this.verdict = UNKNOWN; // The archive's disk may hang.
-      return false;
-    }
+    this.report = this.#isChecking ? null : await this.#read();
+    this.verdict = this.report ? verdictOf(this.report) : UNKNOWN;
+    page.changed();
+  }
+
+  #read() {
     this.#isChecking = true;
-    const report = await readReport();
-    this.#isChecking = false;
-    const previous = this.verdict;
-    this.verdict = report ? verdictOf(report) : UNKNOWN;
-    this.element.replaceChildren(...(report ? reportLines(report) : []));
-    return this.verdict.name !== previous.name;
+    return readReport().finally(() => (this.#isChecking = false));
   }
 }
 
 export const archiveHealth = new ArchiveHealth();
+
+export function healthReport() {
+  const { problems = [], warnings = [], is_restorable: isRestorable } = archiveHealth.report ?? {};
+  const line = (/** @type {string} */ clause) => bdi(`${localizeTimes(clause)}.`, 1000);
+  return h(
+    "div",
+    { class: "archive-health", role: "status" },
+    isRestorable === false && callout("bad", h("b", {}, "The latest moment cannot be restored.")),
+    problems.map((clause) => callout("bad", "Problem: ", line(clause))),
+    warnings.map((clause) => callout("warn", "Warning: ", line(clause))),
+  );
+}

@@ -1,16 +1,22 @@
 // The elements that the console's views share.
 
-import { bdi, el, muted, scrollBox } from "../core/dom.js";
+import { bdi, h, muted } from "../core/html.js";
+import { page } from "../core/page.js";
 import { sanitize, sanitizeBlock } from "../core/sanitize.js";
-import { dayTime, formatSize } from "../core/time.js";
-import { ApiError, describe } from "./api.js";
-import { encodeBytes, fragmentField, keyText } from "./bytes.js";
+import { isConnected } from "../core/shell.js";
+import { dayTime } from "../core/time.js";
+import { ApiError } from "./api.js";
+import { decodeBytes, encodeBytes, keyText } from "./bytes.js";
 
 /** @typedef {import("./bytes.js").Bytes} Bytes */
-/** @typedef {import("../core/dom.js").Child} Child */
+/** @typedef {import("../core/html.js").Children} Children */
 
 const NAME_CHARS_MAX = 200;
-const LINE_CHARS_MAX = 4000;
+const BREADCRUMBS_MAX = 32;
+/** Browsers limit the length of a URL, so a link holds only this much of a key. */
+const LINK_BYTES_MAX = 16_000;
+/** Members cut a segment of a key's path at this length. */
+export const SEGMENT_BYTES_MAX = 256;
 /** The heading for each error code. @type {Record<string, string>} */
 const ERROR_TITLES = {
   no_store: "There is no store to read",
@@ -19,34 +25,52 @@ const ERROR_TITLES = {
   link_required: "Open the link that vizor printed at startup",
   forbidden: "You do not have the permission for this",
   certificate_required:
-    "The cluster requires a client certificate. " + "Open the link that vizor printed at startup",
+    "The cluster requires a client certificate. Open the link that vizor printed at startup",
 };
 
-/** Actions of the whole console, which console.js provides. */
-export const shell = { refresh() {}, signIn() {} };
+/** The target of the latest click on a link that holds only the start of it. */
+let longTarget = "";
+
+/** @param {...Children} content What stands in place of data. */
+export const note = (...content) => h("p", { class: "muted none" }, ...content);
+
+/** @param {...Children} content */
+export const actions = (...content) => h("div", { class: "actions" }, ...content);
+
+/** @param {string} name */
+export const tag = (name) => h("span", { class: `tag ${name}` }, name);
 
 /**
- * @param {Child} text
- * @param {() => void} action
- * @param {string} [className]
+ * @param {Children} text
+ * @param {() => void} onClick
  */
-export function button(text, action, className) {
-  const element = el("button", { type: "button", class: className }, text);
-  element.addEventListener("click", action);
-  return element;
-}
+export const button = (text, onClick) => h("button", { type: "button", onClick }, text);
 
-/** Returns the archive's moment in the URL: a revision, a time in UTC, or "" for the latest. */
-export function chosenMoment() {
-  return fragmentField(location.hash, "moment") ?? "";
+/**
+ * Returns the key or the prefix in the URL, if it has one.
+ * @param {"key"|"prefix"} kind
+ */
+export function bytesField(kind) {
+  const start = page.encodedField("prefix");
+  if (start && page.field("long") === kind && longTarget.startsWith(decodeBytes(start))) {
+    return longTarget;
+  }
+  const text = page.encodedField(kind);
+  return text && decodeBytes(text);
 }
 
 /**
- * Returns the URL fragment `hash` with its moment replaced.
- * @param {string} hash
+ * Returns the move to a key or a prefix. If that is too long for a URL, the move leads to its start
+ * as a prefix, which lists the key, and only this tab opens the whole.
+ * @param {"key"|"prefix"} kind
+ * @param {Bytes} target
  */
-export function withMoment(hash, moment = chosenMoment()) {
-  return hash.replace(/&moment=[^&]*/g, "") + (moment && `&moment=${encodeBytes(moment)}`);
+export function moveTo(kind, target, view = "keys") {
+  const isLong = target.length > LINK_BYTES_MAX;
+  const encodedFields = { key: "", prefix: "" };
+  encodedFields[isLong ? "prefix" : kind] = encodeBytes(target.slice(0, LINK_BYTES_MAX));
+  const top = view === "space" && target === "" ? "1" : "";
+  return { view, encodedFields, fields: { long: isLong ? kind : "", top } };
 }
 
 /**
@@ -54,14 +78,17 @@ export function withMoment(hash, moment = chosenMoment()) {
  * @param {"key"|"prefix"} kind
  * @param {Bytes} target
  * @param {Bytes} [shown]
- * @param {string} [view]
  */
-export function keyLink(kind, target, shown = target, view = "keys") {
-  const text = keyText(shown).replace(/^\s+$/, (blank) => `"${blank}"`) || "all keys";
+export function keyLink(kind, target, shown = target, view = "keys", isCurrent = false) {
+  const text = keyText(shown.slice(0, 5 * NAME_CHARS_MAX)).replace(/^\s+$/, '"$&"') || "all keys";
   const parts = sanitize(text, NAME_CHARS_MAX).split(/(?<=\/)/);
-  const link = el("a", { class: "name" }, el("bdi", {}, ...parts.flatMap((p) => [p, el("wbr")])));
-  link.href = withMoment(`#view=${view}&${kind}=${encodeBytes(target)}`);
-  return link;
+  const href = page.href(moveTo(kind, target, view));
+  const onClick = () => {
+    if (target.length > LINK_BYTES_MAX) longTarget = target;
+    page.changed();
+  };
+  const name = h("bdi", {}, ...parts.flatMap((part) => [part, h("wbr", {})]));
+  return h("a", { class: "name", href, onClick, "aria-current": isCurrent || undefined }, name);
 }
 
 /**
@@ -70,16 +97,13 @@ export function keyLink(kind, target, shown = target, view = "keys") {
  * @param {string} view
  */
 export function breadcrumbs(path, view) {
-  const parts = path.match(/[^][^/]*\/?/g) ?? [];
-  return el(
+  const parents = (path.match(/[^][^/]*\/?/g) ?? []).slice(0, -1).slice(0, BREADCRUMBS_MAX);
+  return h(
     "h2",
     { class: "path" },
-    parts.length === 0 ? "All keys" : keyLink("prefix", "", "All keys", view),
-    ...parts.map((part, i) =>
-      i === parts.length - 1
-        ? bdi(keyText(part))
-        : keyLink("prefix", parts.slice(0, i + 1).join(""), part, view),
-    ),
+    path === "" ? "All keys" : keyLink("prefix", "", "All keys", view),
+    parents.map((part, i) => keyLink("prefix", parents.slice(0, i + 1).join(""), part, view)),
+    bdi(keyText(path.slice(parents.join("").length)), 2000),
   );
 }
 
@@ -90,50 +114,16 @@ export function breadcrumbs(path, view) {
  */
 export function isFolder(segment, parent) {
   const length = segment.length - parent.length;
-  return (length > 1 && segment.endsWith("/")) || length === 256; // Members cut long segments.
-}
-
-/**
- * Returns a table, whose rows become cards on a phone.
- * @param {string[]} titles A title that begins with "#" marks a column of numbers.
- * @param {Child[][]} rows
- * @param {string} empty The text instead of a table without rows.
- */
-export function table(titles, rows, empty) {
-  if (rows.length === 0) return el("p", { class: "muted none" }, empty);
-  const columns = titles.map((title) => ({
-    "data-title": title.replace("#", ""),
-    class: title.startsWith("#") && "number",
-  }));
-  return el(
-    "table",
-    {},
-    el(
-      "thead",
-      {},
-      el(
-        "tr",
-        {},
-        ...columns.map((column) =>
-          el("th", { scope: "col", class: column.class }, column["data-title"]),
-        ),
-      ),
-    ),
-    el(
-      "tbody",
-      {},
-      ...rows.map((cells) => el("tr", {}, ...cells.map((cell, i) => el("td", columns[i], cell)))),
-    ),
-  );
+  return (length > 1 && segment.endsWith("/")) || length === SEGMENT_BYTES_MAX;
 }
 
 /**
  * @param {string} title
- * @param {Child} note
- * @param {...Child} content
+ * @param {Children} remark
+ * @param {...Children} content
  */
-export function section(title, note, ...content) {
-  return el("section", {}, el("h2", { class: "part" }, title, el("span", {}, note)), ...content);
+export function section(title, remark, ...content) {
+  return h("section", {}, h("h2", { class: "part" }, title, h("span", {}, remark)), ...content);
 }
 
 /**
@@ -142,148 +132,64 @@ export function section(title, note, ...content) {
  * @param {number} full The size that fills the bar.
  */
 export function meter(parts, full) {
-  return el(
-    "span",
-    { class: "meter", "aria-hidden": "true" },
-    ...parts.map(([name, size]) => {
-      const part = el("i", { class: name });
-      part.style.width = `${(100 * size) / (full || 1)}%`;
-      return part;
-    }),
+  const bars = parts.map(([name, size]) =>
+    h("i", { class: name, style: { width: `${(100 * size) / (full || 1)}%` } }),
   );
+  return h("span", { class: "meter", "aria-hidden": true }, bars);
 }
 
-/** @param {[className: string, text: Child][]} entries */
+/** @param {[className: string, text: Children][]} entries */
 export function legend(entries) {
-  return el(
-    "p",
-    { class: "swatches" },
-    ...entries.map(([name, text]) => el("span", {}, el("i", { class: name }), text)),
-  );
+  const items = entries.map(([name, text]) => h("span", {}, h("i", { class: name }), text));
+  return h("p", { class: "swatches" }, items);
 }
 
 /** @param {string|undefined} time In RFC 3339. */
 export function timeCell(time) {
-  return time
-    ? el("time", { title: time }, dayTime(Date.parse(time) * 1000, Date.now() * 1000))
-    : muted("earlier");
+  if (!time) return muted("earlier");
+  return h("time", { title: time }, dayTime(Date.parse(time) * 1000, Date.now() * 1000));
 }
 
 /** @param {{time?: string, not_before?: string}} change */
 export function changeTime({ time, not_before: earliest }) {
-  return earliest ? el("span", {}, timeCell(earliest), " to ", timeCell(time)) : timeCell(time);
+  return earliest ? h("span", {}, timeCell(earliest), " to ", timeCell(time)) : timeCell(time);
 }
 
 /** @param {{user?: string, address?: string, user_agent?: string, lease_expired?: boolean}} who */
 export function authorCell({ user, address, user_agent: agent, lease_expired: expired }) {
   if (address === undefined) return muted(expired ? "lease expired" : "–");
-  return el(
-    "span",
-    {},
-    user && el("b", {}, bdi(user)),
-    user && " at ",
-    bdi(address),
-    agent && el("small", {}, bdi(agent)),
-  );
-}
-
-/**
- * @param {{lines: string[], omitted_lines: number}} description
- * @param {boolean} isDiff
- */
-function lineBox({ lines, omitted_lines: omitted }, isDiff) {
-  const shown = lines.map((line) =>
-    el(
-      "div",
-      { class: isDiff && { "+": "added", "-": "removed" }[line.charAt(0)] },
-      line
-        .split("\t")
-        .map((part) => sanitize(part, LINE_CHARS_MAX))
-        .join("\t") || " ",
-    ),
-  );
-  return el("pre", { tabindex: 0 }, ...shown, omitted > 0 && muted(`… ${omitted} more lines`));
-}
-
-/**
- * Shows a value, or how it differs from `before`. A Secret enters the page only after a click.
- * @param {Bytes} key
- * @param {Bytes} value
- * @param {Bytes} [before]
- */
-export function valueBox(key, value, before) {
-  const box = el("div", { class: "value" });
-  const isDiff = before !== undefined;
-  void fill(box, async () => {
-    const shown = await describe(key, value, before);
-    const content = () => {
-      if (shown.lines.length > 0) return lineBox(shown, isDiff);
-      return el(
-        "p",
-        { class: "muted" },
-        before === value
-          ? "The value is the same."
-          : "The values differ only in bytes that are not shown.",
-      );
-    };
-    const reveal = button("Show this Secret", () => reveal.replaceWith(content()));
-    const title =
-      !isDiff &&
-      el("p", {}, el("b", {}, bdi(shown.title)), muted(` · ${formatSize(value.length)}`));
-    if (shown.is_secret) return [title, reveal];
-    if (value === "" && !isDiff) return [title];
-    return [title, content()];
-  });
-  return box;
-}
-
-/** @param {Child} content A long list inside a dialog. */
-export function scrollList(content) {
-  return scrollBox("scroll-list", "changes", content);
+  const name = user && [h("b", {}, bdi(user)), " at "];
+  return h("span", {}, name, bdi(address), agent && h("small", {}, bdi(agent)));
 }
 
 /**
  * Returns a paragraph that the viewer must not overlook.
  * @param {"warn"|"bad"} level
- * @param {...Child} content
+ * @param {...Children} content
  */
-export function callout(level, ...content) {
-  return el("p", { class: `callout level-${level}` }, ...content);
-}
+export const callout = (level, ...content) =>
+  h("p", { class: `callout level-${level}` }, ...content);
 
 /** @param {unknown} error */
 export function failure(error) {
-  const code = error instanceof ApiError ? error.code : "";
+  const title = error instanceof ApiError && ERROR_TITLES[error.code];
   const message = error instanceof Error ? error.message : String(error);
-  return el(
+  return h(
     "div",
     { class: "failure", role: "alert" },
-    code in ERROR_TITLES && el("b", {}, `${ERROR_TITLES[code]}.`),
-    el("p", {}, el("bdi", {}, sanitizeBlock(message, 1000))),
-    (code === "unauthenticated" || code === "forbidden") && button("Sign in", shell.signIn),
+    title && h("b", {}, `${title}.`),
+    h("p", {}, h("bdi", {}, sanitizeBlock(message, 1000))),
   );
 }
 
-/** The latest call of fill() for each container. @type {WeakMap<Element, unknown>} */
-const latest = new WeakMap();
-
 /**
- * Replaces the children of `container` with the result of `build` or with its failure, unless a
- * later call has overtaken this one. The old children stay until then.
- * @param {HTMLElement} container
- * @param {() => Promise<Child[]>} build
- * @returns {Promise<unknown>} The error, if `build` has failed.
+ * Draws the data of useRead(), below the failure of its latest attempt.
+ * @template T
+ * @param {import("./reads.js").Read<T>} read
+ * @param {(data: T) => Children} draw
+ * @returns {Children}
  */
-export async function fill(container, build) {
-  latest.set(container, build);
-  if (!container.firstChild) container.append(el("p", { class: "muted none" }, "Loading …"));
-  let error;
-  const children = await build().catch((thrown) => {
-    error = thrown;
-    return [failure(thrown)];
-  });
-  if (latest.get(container) === build) {
-    container.replaceChildren(...el("div", {}, ...children).childNodes);
-  }
-  return error;
+export function loaded({ data, error }, draw) {
+  if (data !== undefined) return [Boolean(error) && failure(error), draw(data)];
+  return error ? failure(error) : note(isConnected() ? "Loading …" : "Waiting for vizor …");
 }

@@ -1,10 +1,21 @@
 // The space view: how much of the quota is in use, and by which prefixes.
 
-import { el, muted } from "../core/dom.js";
+import { h, muted } from "../core/html.js";
+import { page } from "../core/page.js";
 import { formatCount, formatSize } from "../core/time.js";
 import { readUsage, session } from "./api.js";
-import { fragmentField } from "./bytes.js";
-import { breadcrumbs, isFolder, keyLink, legend, meter, table } from "./parts.js";
+import {
+  breadcrumbs,
+  bytesField,
+  isFolder,
+  keyLink,
+  legend,
+  loaded,
+  meter,
+  note,
+} from "./parts.js";
+import { useRead } from "./reads.js";
+import { table } from "./table.js";
 
 /** @typedef {import("./api.js").Usage} Usage */
 
@@ -31,43 +42,48 @@ async function readQuota() {
   return { quota: member?.quota_bytes ?? 0, used: used ?? 0 };
 }
 
-/**
- * @param {Usage & {segments: Usage[]}} usage
- * @param {{quota: number, used: number}} store
- */
-function quotaPicture(usage, { quota, used: reported }) {
-  const used = Math.max(usage.prefix === "" ? 0 : reported, bytesOf(usage));
+/** @param {import("./bytes.js").Bytes|undefined} prefix Undefined to find the interesting one. */
+async function readSpace(prefix) {
+  let usage = await readUsage(prefix ?? "", SEGMENTS_SHOWN);
+  const { quota, used: reported } = await readQuota();
+  // An archive has no members that report, so under a prefix the size of its store is unknown.
+  const used = prefix ? reported : bytesOf(usage);
+  for (let depth = 0; prefix === undefined && depth < 3; depth += 1) {
+    const [first] = usage.segments;
+    if (!first || !isFolder(first.prefix, usage.prefix)) break;
+    if (bytesOf(first) < DOMINANT_SHARE * bytesOf(usage)) break;
+    usage = await readUsage(first.prefix, SEGMENTS_SHOWN);
+  }
+  return { usage, quota, used: Math.max(used, bytesOf(usage)), isPart: prefix && used === 0 };
+}
+
+/** @typedef {Awaited<ReturnType<typeof readSpace>>} Space */
+
+/** @param {Space} space */
+function quotaPicture({ usage, quota, used, isPart }) {
   const largest = usage.segments.slice(0, COLORS);
   const other = used - largest.reduce((sum, segment) => sum + bytesOf(segment), 0);
-  /** @type {[string, number][]} */
-  const parts = largest.map((segment, i) => [`m${i}`, bytesOf(segment)]);
   const percent = (/** @type {number} */ bytes, /** @type {number} */ of) =>
     bytes < of / 1000 ? "<0.1%" : `${Number(((100 * bytes) / (of || 1)).toPrecision(2))}%`;
-  const name = usage.memory_bytes ? "memory quota" : "quota";
-  return el(
+  /** @type {[string, number][]} */
+  const parts = largest.map((segment, i) => [`m${i}`, bytesOf(segment)]);
+  /** @type {[string, import("../core/html.js").Children][]} */
+  const names = largest.map((segment, i) => [
+    `m${i}`,
+    [segmentLink(segment, usage), ` ${percent(bytesOf(segment), used)}`],
+  ]);
+  if (other > 0) names.push(["other", "all other keys"]);
+  const limit = quota > 0 ? ` of ${formatSize(quota)}` : "";
+  const share = ` ${percent(used, quota)} of the ${usage.memory_bytes ? "memory quota" : "quota"}`;
+  const heading = `${formatSize(used)}${limit} ${isPart ? "under this prefix" : "in use"}`;
+  return h(
     "section",
     { class: "quota" },
-    el(
-      "h2",
-      {},
-      quota > 0
-        ? `${formatSize(used)} of ${formatSize(quota)} in use`
-        : `${formatSize(used)} in use`,
-      quota > 0 && muted(` ${percent(used, quota)} of the ${name}`),
-    ),
+    h("h2", {}, heading, quota > 0 && muted(share)),
     quota > 0 && meter([["used", used]], Math.max(quota, used)),
-    el("h2", { class: "part" }, "What fills it"),
+    h("h2", { class: "part" }, "What fills it"),
     meter([...parts, ["other", other]], used),
-    legend([
-      ...largest.map(
-        (segment, i) =>
-          /** @type {[string, Node]} */ ([
-            `m${i}`,
-            el("span", {}, segmentLink(segment, usage), ` ${percent(bytesOf(segment), used)}`),
-          ]),
-      ),
-      ...(other > 0 ? [/** @type {[string, string]} */ (["other", "all other keys"])] : []),
-    ]),
+    legend(names),
   );
 }
 
@@ -83,17 +99,12 @@ function segmentLink({ prefix, group }, parent) {
     : keyLink("key", prefix, shown);
 }
 
-export async function spaceView() {
-  const prefix = fragmentField(location.hash, "prefix");
-  let usage = await readUsage(prefix ?? "", SEGMENTS_SHOWN);
-  for (let depth = 0; prefix === undefined && depth < 3; depth += 1) {
-    const [first] = usage.segments;
-    if (!first || !isFolder(first.prefix, usage.prefix)) break;
-    if (bytesOf(first) < DOMINANT_SHARE * bytesOf(usage)) break;
-    usage = await readUsage(first.prefix, SEGMENTS_SHOWN);
-  }
+/** @param {Space} space */
+function drawSpace(space) {
+  const { usage } = space;
   const { segments, segment_count: count } = usage;
   const rows = segments.map((segment) => [
+    segment.prefix,
     segmentLink(segment, usage),
     meter(
       segment.memory_bytes
@@ -108,33 +119,26 @@ export async function spaceView() {
     formatSize(segment.live_bytes),
     formatSize(segment.history_bytes),
   ]);
+  const browse = keyLink("prefix", usage.prefix, "Browse these keys");
+  const history = session.moment ? "from the preceding base on" : "which compaction frees";
   return [
-    quotaPicture(usage, await readQuota()),
-    el(
-      "div",
-      { class: "actions" },
-      breadcrumbs(usage.prefix, "space"),
-      keyLink("prefix", usage.prefix, "Browse these keys"),
-    ),
+    quotaPicture(space),
+    h("div", { class: "actions" }, breadcrumbs(usage.prefix, "space"), browse),
     legend([
       ["live-data", `${formatSize(usage.live_bytes)} live, which only deletion frees`],
-      [
-        "history",
-        `${formatSize(usage.history_bytes)} history, ${
-          session.moment ? "from the preceding base on" : "which compaction frees"
-        }`,
-      ],
+      ["history", `${formatSize(usage.history_bytes)} history, ${history}`],
     ]),
     table(
       ["Prefix", usage.memory_bytes ? "Memory" : "Size", "#Keys", "#Live", "#History"],
       rows,
       "No key has this prefix.",
     ),
-    count > rows.length &&
-      el(
-        "p",
-        { class: "muted none" },
-        `These are the ${rows.length} largest of ${formatCount(count)}.`,
-      ),
+    count > rows.length && note(`These are the ${rows.length} largest of ${formatCount(count)}.`),
   ];
+}
+
+export function Space() {
+  const prefix = bytesField("prefix") ?? (page.field("top") ? "" : undefined);
+  const space = useRead(() => readSpace(prefix), [prefix]);
+  return loaded(space, drawSpace);
 }

@@ -1,170 +1,160 @@
 // The tree of keys by path segment. Members add up the sizes, and each folder is read only when it
 // is opened and one page at a time, so the browser's work does not depend on the number of keys.
 
-import { el, icon, muted, setAttribute } from "../core/dom.js";
+import { h, icon, muted, useLayoutEffect, useState } from "../core/html.js";
+import { sanitize } from "../core/sanitize.js";
 import { formatCount, formatSize } from "../core/time.js";
-import { ApiError, call, readUsage } from "./api.js";
-import { fromText } from "./bytes.js";
-import { button, failure, isFolder, keyLink } from "./parts.js";
+import { call, isDenial, readChanges, readKeys, readUsage, scan } from "./api.js";
+import { fromText, keyText } from "./bytes.js";
+import { button, isFolder, keyLink, loaded, note, SEGMENT_BYTES_MAX } from "./parts.js";
+import { useRead } from "./reads.js";
 
 /** @typedef {import("./bytes.js").Bytes} Bytes */
-/** @typedef {import("./api.js").Usage} Usage */
+/**
+ * @typedef {{prefix: Bytes, keys: number, live_bytes?: number|undefined, isFolder?: boolean}} Entry
+ * @typedef {{kind: "key"|"prefix", path: Bytes}} Selection
+ * @typedef {{depth: number, selection: Selection}} Place
+ */
 
 const PAGE = 200;
+/** Deeper folders open only on a click, because a key can have thousands of segments. */
+const DEPTH_OPENED_MAX = 32;
 
-/**
- * Returns the prefixes and keys that the viewer's roles name, for one who may not list all keys.
- * @returns {Promise<[usage: Usage, isPrefix: boolean][]>}
- */
-async function permittedRows() {
+/** The open folders, which stay open while another view is shown. @type {Set<Bytes>} */
+const openFolders = new Set();
+
+/** @param {unknown} error */
+function nullIfDenied(error) {
+  if (isDenial(error)) return null;
+  throw error;
+}
+
+/** Returns the prefixes and keys that the roles name of a viewer who may not list all keys. */
+export async function readPermitted() {
   const { read, write, ranges } = await call("GET", "login");
-  /** @type {[Usage, boolean][]} */
-  const rows = [];
+  /** @type {Entry[]} */
+  const entries = [];
   for (const prefix of [...new Set([...read, ...write])].sort().slice(0, PAGE).map(fromText)) {
-    await readUsage(prefix, 1).then(
-      (usage) => rows.push([usage, true]),
-      () => {},
-    );
+    const usage = await readUsage(prefix, 1).catch(nullIfDenied);
+    if (usage) entries.push({ ...usage, isFolder: true });
   }
   for (const range of ranges.slice(0, PAGE)) {
     const key = atob(range.from_base64);
-    const {
-      changes: [change],
-    } = await call("GET", "history", { key, limit: 1, keys: "" }).catch(() => ({ changes: [] }));
-    if (change?.type !== "put") continue;
-    rows.push([/** @type {Usage} */ ({ prefix: key, keys: 1, live_bytes: change.size }), false]);
+    const change = (await readChanges({ key, limit: 1, keys: "" }).catch(nullIfDenied))?.items[0];
+    if (change?.type === "put") entries.push({ prefix: key, keys: 1, live_bytes: change.size });
   }
-  return rows;
+  return entries;
 }
 
-export class KeyTree {
-  constructor() {
-    this.element = el("div", { class: "tree" });
-    /** The open folders, which stay open across reloads. @type {Set<Bytes>} */
-    this.open = new Set();
-    /** The folders that are shown, by prefix. @type {Map<Bytes, () => void>} */
-    this.openers = new Map();
-    /** The link of the selected key or folder. */
-    this.selected = "";
-    /** @type {Bytes} */
-    this.path = "";
-  }
+/**
+ * Returns the entries for a segment. If the member has cut its name, these are its whole keys.
+ * @param {import("./api.js").Usage} segment
+ * @param {Bytes} parent
+ * @returns {Promise<Entry[]>}
+ */
+async function entriesOf(segment, parent) {
+  const { prefix, keys, live_bytes: bytes } = segment;
+  const isCut = prefix.length - parent.length === SEGMENT_BYTES_MAX;
+  if (!isCut || keys === 0 || keys > PAGE)
+    return [{ ...segment, isFolder: isFolder(prefix, parent) }];
+  const { found } = await scan((at) => readKeys(prefix, { ...at, keys: "", limit: PAGE }), PAGE);
+  return found.map(({ key }) => ({
+    prefix: key,
+    keys: 1,
+    live_bytes: keys > 1 ? undefined : bytes,
+  }));
+}
 
-  /** @param {Bytes} root Only the keys with this prefix are shown. */
-  reload(root) {
-    this.openers.clear();
-    const list = el("ul");
-    this.element.replaceChildren(
-      el(
-        "div",
-        { class: "tree-head", "aria-hidden": "true" },
-        muted("Name"),
-        muted("Keys"),
-        muted("Size"),
-      ),
-      list,
+/**
+ * @param {Bytes} prefix
+ * @param {number} wanted
+ */
+async function readFolder(prefix, wanted) {
+  const { found, hasMore } = await scan(async (/** @type {{skip?: number}} */ { skip = 0 }) => {
+    const { segments, segment_count: count } = await readUsage(prefix, wanted - skip, skip);
+    const end = skip + segments.length;
+    return { items: segments, next: count > end ? { skip: end } : undefined };
+  }, wanted);
+  const entries = await Promise.all(found.map((segment) => entriesOf(segment, prefix)));
+  // The root can end within a segment, which its rows should show in full.
+  return { entries: entries.flat(), hasMore, start: prefix.lastIndexOf("/") + 1 };
+}
+
+/**
+ * @param {Bytes} root
+ * @param {unknown} error Why the viewer cannot list all keys with that prefix.
+ */
+async function readPermittedFolder(root, error) {
+  const isForbidden = /** @type {import("./api.js").ApiError} */ (error).code === "forbidden";
+  const entries = (isForbidden ? await readPermitted() : []).filter((entry) =>
+    entry.prefix.startsWith(root),
+  );
+  if (entries.length === 0) throw error;
+  return { entries, hasMore: false, start: 0 };
+}
+
+/** @param {Place & {entry: Entry, start: number, isOnly: boolean}} props */
+function Row({ entry, start, isOnly, depth, selection }) {
+  const { prefix, keys, live_bytes: bytes } = entry;
+  const mayOpen = depth < DEPTH_OPENED_MAX;
+  const leadsToSelection = mayOpen && selection.path.startsWith(prefix);
+  const [isOpen, setOpen] = useState(openFolders.has(prefix) || (mayOpen && isOnly));
+  useLayoutEffect(() => void (leadsToSelection && setOpen(true)), [selection.path]);
+  useLayoutEffect(() => void openFolders[isOpen ? "add" : "delete"](prefix), [isOpen]);
+  const [kind, name] = /** @type {const} */ ([
+    entry.isFolder ? "prefix" : "key",
+    prefix.slice(start) || prefix,
+  ]);
+  const toggle = entry.isFolder && {
+    "aria-expanded": isOpen,
+    "aria-label": `keys in ${sanitize(keyText(name))}`,
+    onClick: () => setOpen(!isOpen),
+  };
+  const row = h(
+    "div",
+    { class: keys === 0 ? "row-deleted" : undefined },
+    toggle && h("button", toggle, icon("ArrowRight")),
+    keyLink(kind, prefix, name, "keys", selection.kind === kind && selection.path === prefix),
+    muted(keys === 0 ? "deleted" : toggle && formatCount(keys)),
+    muted(keys > 0 && bytes !== undefined && formatSize(bytes)),
+  );
+  return h("li", {}, row, toggle && isOpen && h(Folder, { prefix, depth: depth + 1, selection }));
+}
+
+/**
+ * @param {Place & {prefix: Bytes}} props
+ * @returns {import("../core/html.js").Children}
+ */
+function Folder({ prefix, depth, selection }) {
+  const [wanted, setWanted] = useState(PAGE);
+  const read = () =>
+    readFolder(prefix, wanted).catch((error) =>
+      depth === 0 ? readPermittedFolder(prefix, error) : Promise.reject(error),
     );
-    void this.#loadPage(list, root, 0, true);
-  }
-
-  /**
-   * Highlights a key or a folder, and opens the folders that lead to it.
-   * @param {"key"|"prefix"} kind
-   * @param {Bytes} path
-   */
-  select(kind, path) {
-    Object.assign(this, { selected: keyLink(kind, path).hash, path });
-    for (const [prefix, open] of this.openers) if (path.startsWith(prefix)) open();
-    this.element.querySelectorAll("a").forEach((link) => this.#mark(link));
-  }
-
-  /** @param {HTMLAnchorElement} link */
-  #mark(link) {
-    setAttribute(link, "aria-current", link.hash === this.selected ? "true" : null);
-  }
-
-  /**
-   * @param {HTMLElement} list
-   * @param {Bytes} prefix
-   * @param {number} skip
-   * @param {boolean} isRoot
-   */
-  async #loadPage(list, prefix, skip, isRoot) {
-    const status = el("li", { class: "muted none" }, "Loading …");
-    list.append(status);
-    try {
-      const { segments, segment_count: count } = await readUsage(prefix, PAGE, skip);
-      // The root can end within a segment, which its rows should show in full.
-      const start = prefix.lastIndexOf("/") + 1;
-      status.replaceWith(
-        ...segments.map((usage) =>
-          this.#row(usage, start, isFolder(usage.prefix, prefix), count === 1),
-        ),
-      );
-      if (count === 0) {
-        list.append(
-          el(
-            "li",
-            { class: "muted none" },
-            prefix ? "No key has this prefix." : "The store is empty.",
-          ),
-        );
-      } else if (count > skip + segments.length) {
-        const more = el(
-          "li",
-          { class: "none" },
-          button("Show more", () => {
-            more.remove();
-            void this.#loadPage(list, prefix, skip + segments.length, isRoot);
-          }),
-        );
-        list.append(more);
-      }
-    } catch (error) {
-      const isPartial = isRoot && error instanceof ApiError && error.code === "forbidden";
-      const permitted = (isPartial ? await permittedRows().catch(() => []) : []).filter(([usage]) =>
-        usage.prefix.startsWith(prefix),
-      );
-      status.replaceWith(
-        ...(permitted.length === 0
-          ? [el("li", {}, failure(error))]
-          : permitted.map(([usage, isPrefix]) => this.#row(usage, 0, isPrefix, !permitted[1]))),
-      );
-    }
-  }
-
-  /**
-   * @param {Usage} usage
-   * @param {number} start The length of the part of the name that the parent shows.
-   * @param {boolean} hasChildren
-   * @param {boolean} isOnlyChild
-   */
-  #row({ prefix, keys, live_bytes: bytes }, start, hasChildren, isOnlyChild) {
-    const link = keyLink(hasChildren ? "prefix" : "key", prefix, prefix.slice(start) || prefix);
-    this.#mark(link);
-    let countText = "";
-    if (keys === 0) countText = "deleted";
-    else if (hasChildren) countText = formatCount(keys);
-    const row = el(
-      "div",
-      { class: keys === 0 ? "row-deleted" : null },
-      link,
-      muted(countText),
-      muted(keys > 0 && formatSize(bytes)),
+  return loaded(useRead(read, [wanted]), ({ entries, hasMore, start }) => {
+    if (entries.length === 0)
+      return note(prefix ? "No key has this prefix." : "The store is empty.");
+    const common = { start, isOnly: entries.length === 1, depth, selection };
+    const rows = entries.map((entry) =>
+      h(Row, { key: `${entry.isFolder} ${entry.prefix}`, entry, ...common }),
     );
-    if (!hasChildren) return el("li", {}, row);
-    const children = el("ul");
-    const setOpen = (/** @type {boolean} */ isOpen) => {
-      this.open[isOpen ? "add" : "delete"](prefix);
-      setAttribute(toggle, "aria-expanded", isOpen);
-      children.hidden = !isOpen;
-      if (isOpen && !children.firstChild) void this.#loadPage(children, prefix, 0, false);
-    };
-    const toggle = button(icon("ArrowRight"), () => setOpen(Boolean(children.hidden)));
-    setAttribute(toggle, "aria-label", `keys in ${link.textContent}`);
-    row.prepend(toggle);
-    this.openers.set(prefix, () => setOpen(true));
-    setOpen(isOnlyChild || this.open.has(prefix) || this.path.startsWith(prefix));
-    return el("li", {}, row, children);
-  }
+    const more = button("Show more", () => setWanted(wanted + PAGE));
+    return h("ul", {}, rows, hasMore && h("li", { class: "none" }, more));
+  });
+}
+
+/**
+ * Draws the keys with the prefix `root`, and opens the folders that lead to the selection.
+ * @param {Bytes} root
+ * @param {Selection} selection
+ */
+export function keyTree(root, selection) {
+  const titles = ["Name", "Keys", "Size"].map((title) => muted(title));
+  const head = h("div", { class: "tree-head", "aria-hidden": true }, titles);
+  return h(
+    "div",
+    { class: "tree" },
+    head,
+    h(Folder, { key: root, prefix: root, depth: 0, selection }),
+  );
 }

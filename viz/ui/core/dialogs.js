@@ -5,7 +5,7 @@ import { page } from "./page.js";
 
 /** @typedef {import("./html.js").Children} Children */
 
-/** @type {{key: number, title: string, draw: () => Children}|null} */
+/** @type {{key: number, title: string, draw: () => Children, className: string}|null} */
 let current = null;
 let opened = 0;
 
@@ -13,10 +13,11 @@ let opened = 0;
  * Opens a modal dialog in place of any other.
  * @param {string} title
  * @param {() => Children} draw Returns its contents, whenever the page is drawn.
+ * @param {string} [className]
  */
-export function openDialog(title, draw) {
+export function openDialog(title, draw, className = "") {
   opened += 1;
-  current = { key: opened, title, draw };
+  current = { key: opened, title, draw, className };
   page.changed();
 }
 
@@ -29,8 +30,8 @@ export function closeDialog() {
   page.changed();
 }
 
-/** @param {{title: string, children?: Children}} props */
-function Dialog({ title, children }) {
+/** @param {{title: string, className: string, children?: Children}} props */
+function Dialog({ title, className, children }) {
   const ref = useRef(/** @type {HTMLDialogElement|null} */ (null));
   useLayoutEffect(() => {
     const dialog = ref.current;
@@ -40,7 +41,7 @@ function Dialog({ title, children }) {
   const close = h("button", { onClick: closeDialog }, "Close");
   return h(
     "dialog",
-    { ref, "aria-label": title, onCancel: closeDialog },
+    { ref, class: className, "aria-label": title, onCancel: closeDialog },
     h("div", { class: "help-head" }, h("h2", {}, title), close),
     children,
   );
@@ -48,5 +49,5 @@ function Dialog({ title, children }) {
 
 /** Draws the open dialog, if any. */
 export function Dialogs() {
-  return current && h(Dialog, { key: current.key, title: current.title }, current.draw());
+  return current && h(Dialog, current, current.draw());
 }

@@ -9,7 +9,8 @@ export const VIEWS = "overview events checks health keys clients space leases me
 
 /** Browsers limit the rate of history updates, so a series of small steps is written this often. */
 const REPLACE_EVERY_MS = 200;
-const MOMENT_FIELDS = ["t", "at", "n"];
+/** The fields that all views share. An archive has a `moment` of its own. */
+const MOMENT_FIELDS = ["t", "at", "n", "moment"];
 
 /** @typedef {{id: string, n: number}} EventRef An event's ID, and its ordinal or -1 if unknown. */
 /**

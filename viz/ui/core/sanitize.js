@@ -4,13 +4,23 @@
 // Control and format characters (including bidirectional overrides), unpaired surrogates, line
 // separators, default-ignorable code points, and two narrow spaces.
 const INVISIBLE = /[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}\p{DI}\u202f\u205f]/gu;
+// Emoji, and the words of scripts that join their letters, need some of these characters.
+const JOINING = /[\p{sc=Arab}\p{sc=Deva}\p{sc=Beng}\p{sc=Knda}\p{sc=Mlym}\p{sc=Sinh}\p{sc=Telu}]/u;
+const NEEDED_OR_INVISIBLE = new RegExp(
+  `(\\p{RGI_Emoji}|(?<=${JOINING.source})[\u200c\u200d](?=${JOINING.source}))|${INVISIBLE.source}`,
+  "gv",
+);
 // A long run of combining marks would paint over the adjacent rows.
 const STACKED_MARKS = /(\p{M}{3})\p{M}+/gu;
 
 const TEXT_MAX = 400;
 
-/** @param {string} character */
-function escapeCharacter(character) {
+/**
+ * @param {string} character
+ * @param {string|undefined} needed
+ */
+function escapeCharacter(character, needed) {
+  if (needed) return needed;
   const code = character.codePointAt(0) ?? 0;
   return `⟨${code.toString(16).padStart(4, "0")}⟩`;
 }
@@ -24,11 +34,9 @@ function escapeCharacter(character) {
 export function sanitize(value, max = TEXT_MAX) {
   let text = typeof value === "string" ? value : String(value ?? "");
   const truncated = text.length > max;
-  if (truncated) text = text.slice(0, max);
-  return (
-    text.replace(INVISIBLE, escapeCharacter).replace(STACKED_MARKS, "$1⟨…⟩") +
-    (truncated ? "…" : "")
-  );
+  if (truncated) text = text.slice(0, max).replace(/[\ud800-\udbff]$/, "");
+  if (text.search(INVISIBLE) >= 0) text = text.replace(NEEDED_OR_INVISIBLE, escapeCharacter);
+  return text.replace(STACKED_MARKS, "$1⟨…⟩") + (truncated ? "…" : "");
 }
 
 /**

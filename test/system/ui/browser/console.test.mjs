@@ -8,50 +8,18 @@ import { dirname, join } from "node:path";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
-import { STORE_VIEWS, VIEWS } from "../../../../viz/ui/core/view_registry.js";
+import { VIEWS } from "../../../../viz/ui/core/page.js";
 import { recordedText } from "../recorded.mjs";
 import { axeViolations } from "./axe.mjs";
-import { ARTIFACTS, openBrowser, openTab } from "./browser.mjs";
+import { ARTIFACTS } from "./browser.mjs";
+import { go, openPage, press, see, storeRequest } from "./console_driver.mjs";
 import { ADMIN, API_SERVER, EtcdCluster, kubernetesObject } from "./etcd_cluster.mjs";
 import { newTab } from "./fixtures.mjs";
 import { showView, until } from "./helpers.mjs";
 import { PROGRAM, SKIP_IF_NOT_BUILT as skip, temporaryDirectory, Vizor } from "./vizor.mjs";
 
+const STORE_VIEWS = ["keys", "clients", "space", "leases"];
 const HOSTILE = "<img src=x onerror=alert(1)>";
-
-// Opens a tab that must have had no problems when the test ends.
-async function openPage(t, url, { timezoneId } = {}) {
-  const options = { viewport: { width: 1440, height: 900 } };
-  const browser = timezoneId && (await openBrowser({ timezoneId }));
-  const { page, problems } = await (browser
-    ? openTab(browser, url, options)
-    : newTab(url, options));
-  t.after(async () => {
-    const found = await problems();
-    await (browser ?? page).close();
-    assert.deepEqual(found, []);
-  });
-  return page;
-}
-
-async function see(page, pattern, selector = "#console", timeoutMs = 20_000) {
-  const text = () => page.locator(selector).innerText();
-  await until("show it", async () => pattern.test(await text()), timeoutMs).catch(async () =>
-    assert.match(await text(), pattern),
-  );
-}
-
-const press = (page, name) => page.getByRole("button", { name, exact: true }).last().click();
-const go = (page, hash) => page.evaluate((to) => (location.hash = to), hash);
-
-async function storeRequest(url, request, headers = {}) {
-  const response = await fetch(`${url}api/store`, {
-    method: "POST",
-    body: JSON.stringify(request),
-    headers: { "Content-Type": "application/json", ...headers },
-  });
-  return `${response.status} ${await response.text()}`;
-}
 
 async function fillLikeKubernetes(cluster) {
   const put = (resource, kind, name, data) =>
@@ -74,8 +42,7 @@ async function fillLikeKubernetes(cluster) {
 // Saves a picture of every view on a desktop and a phone in both themes, and checks the console's.
 async function checkViews(page) {
   const hashes = [
-    ["health", "story"],
-    ...[...STORE_VIEWS, ...VIEWS].map((view) => [view, `view=${view}`]),
+    ...VIEWS.map((view) => [view, `view=${view}`]),
     ["key", "view=keys&key=/registry/configmaps/shop/settings"],
   ];
   for (const [name, hash] of hashes) {
@@ -84,8 +51,7 @@ async function checkViews(page) {
     await until(
       `show ${name}`,
       async () =>
-        (await page.getAttribute("body", "data-view")) ===
-          (/view=(\w+)/.exec(hash)?.[1] ?? "story") &&
+        (await page.getAttribute("body", "data-view")) === /view=(\w+)/.exec(hash)[1] &&
         !/Loading/.test(await page.innerText("main")),
     );
     if (name === "key") await page.click(".versions summary >> nth=2");
@@ -198,7 +164,7 @@ test(
           () => sleep(150),
         );
     })();
-    await go(page, "story");
+    await go(page, "view=health");
     await see(page, /busy with large requests/, "#story", 60_000);
     assert.doesNotMatch(await page.innerText("#story"), /inventory|registry/);
     await cluster.send("PUT", "/v1/kv/jobs/owner?lease=7", "x", { as: "cleanup-job" });
@@ -319,10 +285,13 @@ test(
     const page = await openPage(t, vizor.url);
     await see(page, /cp1/, "vizor-members");
     await go(page, "view=keys");
+    await see(page, /Sign in to the cluster/);
     await press(page, "Sign in");
     await page.getByLabel("User").fill("shop");
     await page.getByLabel("Password or token").fill("shop-password");
     await page.keyboard.press("Enter");
+    await see(page, /All keysshop\/[^]*Recent changes[^]*onerror/, ".details-pane");
+    assert.equal(await page.locator(".failure").count(), 0);
     await page.click(".tree a >> text=onerror");
     await see(page, /Text.*\s+<img src=x onerror=alert\(1\)>/);
     await press(page, "Edit");
@@ -494,7 +463,7 @@ test(
     await press(page, "Revoke");
     await see(page, /There are no leases/);
 
-    await go(page, "story");
+    await go(page, "view=health");
     await press(page, "Transfer leadership");
     const chosen = await page.getByLabel("New leader").inputValue();
     await press(page, "Transfer");
@@ -567,6 +536,10 @@ test(
 
     await cluster.put("later", "");
     await archived("later");
+    await go(page, "view=keys&prefix=a%00b");
+    await press(page, "Revert…");
+    await see(page, /cannot contain the NUL byte/, "dialog.console");
+    await press(page, "Close");
     await go(page, "view=keys");
     await press(page, "Refresh");
     await see(page, /later/, ".tree");
@@ -576,6 +549,8 @@ test(
     assert.doesNotMatch(await page.innerText("#console"), /later/);
     await showView(page, "space");
     await see(page, /Revision 5[^]*pods\//);
+    await go(page, "view=space&prefix=/registry/pods/&moment=5");
+    await see(page, /KiB under this prefix/);
     assert.deepEqual(await axeViolations(page), []);
     await page.getByLabel("Show the keys at").fill("3d");
     await press(page, "Go");
@@ -707,12 +682,12 @@ test(
     await see(colleague, /Revision 2[^]*blue/);
     await press(colleague, "Go");
     assert.equal(
-      Date.parse(decodeURIComponent(colleague.url().split("moment=")[1])),
+      Date.parse(decodeURIComponent(/moment=([^&]*)/.exec(colleague.url())[1])),
       whenBlue.getTime(),
     );
     await chooseMoment(page, "2d");
     await see(page, /does not have/);
-    assert.match(page.url(), /moment=\d{4}-.*Z$/, "an age becomes a time");
+    assert.match(page.url(), /moment=\d{4}-[^&]*Z(&|$)/, "an age becomes a time");
     await page.goBack();
     await see(page, /Revision 2[^]*blue/);
   },

@@ -8,7 +8,7 @@ import http from "node:http";
 import https from "node:https";
 import { join } from "node:path";
 import { until } from "./helpers.mjs";
-import { freePort, PROGRAM, temporaryDirectory } from "./vizor.mjs";
+import { freePort, PROGRAM, temporaryDirectory, UI_DIR } from "./vizor.mjs";
 
 export const ADMIN = "kube-etcd-healthcheck-client";
 export const API_SERVER = "kube-apiserver-etcd-client";
@@ -184,12 +184,12 @@ export class EtcdCluster {
   /** Starts vizor and returns its `url`, and the `link` with its startup token if it prints one. */
   async attach(args, env = {}) {
     const vizor = this.spawn(
-      ["vizor", "serve", "-addr", `127.0.0.1:${await freePort()}`, ...args],
+      ["vizor", "serve", "-addr", `127.0.0.1:${await freePort()}`, "-assets", UI_DIR, ...args],
       env,
     );
     const url = await until("start vizor", () => /is at (\S+),/.exec(vizor.output)?.[1]);
     const link = () => until("print the token", () => /open (\S+)\n/.exec(vizor.output)?.[1]);
-    return { url, link };
+    return { url, link, process: vizor };
   }
 }
 

@@ -21,6 +21,14 @@ test("invisible and bidirectional control characters are shown as code points", 
   assert.equal(sanitize("\ud800"), "⟨d800⟩");
 });
 
+test("emoji and Persian words keep the invisible characters that they need, and no others", () => {
+  for (const text of ["\u2764\ufe0f", "\u{1f469}\u200d\u{1f4bb}", "می\u200cخواهم"]) {
+    assert.equal(sanitize(text), text);
+  }
+  assert.equal(sanitize("a\ufe0fb\u200dc\u200cd"), "a⟨fe0f⟩b⟨200d⟩c⟨200c⟩d");
+  assert.equal(sanitize("a\u{1f600}", 2), "a…");
+});
+
 test("long runs of combining marks are truncated", () => {
   assert.equal(sanitize(`z${"\u0301".repeat(50)}`), `z${"\u0301".repeat(3)}⟨…⟩`);
 });
