@@ -4,12 +4,12 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
-import { VIEWS } from "../../../../viz/ui/core/view_registry.js";
 import { ARTIFACTS } from "./browser.mjs";
 import { withFakeCluster, withRecording } from "./fixtures.mjs";
 import { rowsOf, showView, until } from "./helpers.mjs";
 import { layoutProblems } from "./layout.mjs";
 
+const VIEWS = ["overview", "events", "checks", "metrics"];
 const SIZES = [
   [320, 640],
   [390, 800],

@@ -48,8 +48,7 @@ export async function waitForLeader(page, accept = () => true, timeoutMs = 15_00
 }
 
 /**
- * Waits until the text of an element matches `pattern`. Panels are drawn in turn, so one panel can
- * be up to date before another.
+ * Waits until the text of an element matches `pattern`.
  */
 export async function waitForText(page, selector, pattern, timeoutMs) {
   let text = "";
@@ -98,6 +97,11 @@ export async function drop(page, ...files) {
     return dropped;
   }, files);
   await page.dispatchEvent("body", "drop", { dataTransfer: data });
+}
+
+/** Returns the time that the page shows in µs, or 0 for the present. */
+export async function shownAtOf(page) {
+  return Number(await page.getAttribute(".timeline", "data-at"));
 }
 
 /** Returns the ordinal of the event at the cursor. */

@@ -35,6 +35,7 @@ function fakeNetwork() {
     onMessage: (message) => env.messages.push(message),
     onUnreadable: () => (env.unreadable += 1),
     onPhase: (phase) => env.phases.push(phase),
+    probe: async () => env.responds,
     now: () => env.time,
     setTimer: (callback, ms) => env.timers.push({ callback, ms, at: env.time + ms }),
   });
@@ -139,4 +140,18 @@ test("messages from an abandoned socket are ignored", () => {
   env.connection.retryNow();
   old.onmessage({ data: '{"type":"state"}' });
   assert.equal(env.messages.length, 1);
+});
+
+test("a silent connection is lost only if vizor does not respond to a probe", async () => {
+  const env = connected();
+  for (const [responds, ms, phase] of [
+    [false, 4000, "live"],
+    [true, 4000, "live"],
+    [false, 4000, "live"],
+    [false, 4000, "lost"],
+  ]) {
+    Object.assign(env, { responds, time: env.time + ms });
+    await env.connection.checkSilence();
+    assert.equal(env.phase().name, phase, `at ${env.time} ms`);
+  }
 });

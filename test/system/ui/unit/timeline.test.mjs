@@ -1,12 +1,12 @@
-// Tests core/timeline.js, the browser's copy of the incident timeline and the selection in it, and
-// the helpers that display it.
+// Tests core/timeline.js, the browser's copy of the incident timeline, and the helpers that
+// display it.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { summaryOf } from "../../../../viz/ui/core/headline.js";
 import { INCIDENTS_MAX, Timeline } from "../../../../viz/ui/core/timeline.js";
 import { dayTime, formatDuration } from "../../../../viz/ui/core/time.js";
-import { TIMELINES, withMembers } from "../timelines.mjs";
+import { TIMELINES } from "../timelines.mjs";
 
 const { idle, killed } = TIMELINES;
 const timelineOf = (input) => {
@@ -15,8 +15,8 @@ const timelineOf = (input) => {
   timeline.receive({ type: "story", ...input });
   return timeline;
 };
-const titleOf = (timeline) =>
-  summaryOf(timeline)
+const titleOf = (timeline, at = 0) =>
+  summaryOf(timeline, at)
     ?.title.flat()
     .map((part) => (typeof part === "string" ? part : part.t))
     .join("");
@@ -55,7 +55,7 @@ test("an update replaces the fields that it contains and merges incidents", () =
   assert.deepEqual(timeline.leaders, idle.leaders);
   assert.equal(titleOf(timeline), "node0 is down.node2 is the leader.");
   timeline.receive({ type: "story", incidents: [], gone: [newest.id] });
-  assert.equal(timeline.selection.open.id, older.id);
+  assert.equal(timeline.incidents[0].id, older.id);
 });
 
 test("empty fields may be omitted", () => {
@@ -67,16 +67,12 @@ test("empty fields may be omitted", () => {
     healthy_periods: [],
   });
   assert.equal(timeline.leaders[0].leader, null);
-  assert.equal(timeline.selection.open.to, null);
-  assert.deepEqual(summaryOf(timeline).states, []);
-  timeline.selection.moveStep(1);
-  assert.deepEqual(
-    [summaryOf(timeline).title, summaryOf(timeline).states, summaryOf(timeline).level],
-    [[[]], [], ""],
-  );
+  assert.equal(timeline.incidents[0].to, null);
+  assert.deepEqual(summaryOf(timeline, 0), { level: "ok", title: [], facts: [], leader: "" });
+  assert.equal(summaryOf(timeline, 1).level, "");
 });
 
-test("a new run ID replaces the timeline, and the same run ID continues it", () => {
+test("a new run ID is reported, and the same run ID continues it", () => {
   const timeline = timelineOf(idle);
   let logChanges = 0;
   timeline.onLogChange = () => (logChanges += 1);
@@ -85,11 +81,7 @@ test("a new run ID replaces the timeline, and the same run ID continues it", () 
   timeline.receive({ type: "story", incidents: [{ ...one, id: "new" }] });
   assert.deepEqual([timeline.incidents.length, logChanges], [idle.incidents.length + 1, 0]);
   timeline.receive({ type: "welcome", run: "b" });
-  timeline.receive({ type: "story", ...killed });
-  assert.deepEqual(
-    [timeline.incidents.map(({ id }) => id), logChanges],
-    [killed.incidents.map(({ id }) => id), 1],
-  );
+  assert.equal(logChanges, 1);
 });
 
 test("a recording is not live, and its clock does not advance", () => {
@@ -99,6 +91,12 @@ test("a recording is not live, and its clock does not advance", () => {
   assert.deepEqual([timeline.live, timeline.clock], [false, idle.now.at]);
   timeline.receive({ type: "welcome", run: "b" });
   assert.equal(timeline.live, true);
+});
+
+test("the clock stops without the connection", () => {
+  const timeline = timelineOf(idle);
+  timeline.setPhase({ name: "lost" });
+  assert.equal(timeline.clock, idle.now.at);
 });
 
 test("a response older than the last update only adds missing incidents", () => {
@@ -122,22 +120,7 @@ test("the oldest incidents are evicted at the limit", () => {
   assert.equal(timeline.incidents.at(-1).from, 5);
 });
 
-test("the cursor moves step by step, and seeks to the step that was current at a time", () => {
-  const timeline = timelineOf(idle);
-  const [newest, older] = idle.incidents;
-  assert.equal(timeline.selection.moveStep(-1), false);
-  assert.equal(timeline.selection.moveStep(1), true);
-  assert.equal(titleOf(timeline), "node2, the leader, was partitioned.");
-  assert.equal(summaryOf(timeline).at, newest.steps[0].at);
-  timeline.selection.moveIncident(1);
-  assert.deepEqual([timeline.selection.open.id, timeline.selection.stepIndex], [older.id, -1]);
-  timeline.selection.seek(older.steps[1].at + 500);
-  assert.equal(timeline.selection.stepIndex, 1);
-  timeline.selection.follow();
-  assert.deepEqual([timeline.selection.open.id, summaryOf(timeline).at], [older.id, 0]);
-});
-
-test("the headline at the advanced views' cursor is vizor's verdict for that time", () => {
+test("the headline of a past time is vizor's verdict for that time", () => {
   const [newest] = idle.incidents;
   const at = newest.steps[2].at + 10;
   const moment = (from, title) => ({
@@ -148,37 +131,14 @@ test("the headline at the advanced views' cursor is vizor's verdict for that tim
     faults: [],
   });
   const timeline = timelineOf({ ...idle, moments: [moment(at + 1, "Later.")] });
-  timeline.selection.setCursor(at);
   assert.deepEqual(
-    [titleOf(timeline), summaryOf(timeline).level],
+    [titleOf(timeline, at), summaryOf(timeline, at).level],
     ["vizor has no verdict for this time.", ""],
   );
   timeline.receive({ type: "story", moments: [moment(at - 9, "Earlier."), moment(at, "Then.")] });
-  assert.deepEqual([titleOf(timeline), summaryOf(timeline).level], ["Then.", "warn"]);
+  assert.deepEqual([titleOf(timeline, at), summaryOf(timeline, at).level], ["Then.", "warn"]);
   assert.equal(timeline.moments.length, 3);
-  timeline.selection.adoptCursor();
-  assert.deepEqual([timeline.selection.open.id, timeline.selection.stepIndex], [newest.id, 2]);
-  timeline.selection.setCursor(0);
   assert.equal(titleOf(timeline), "All is well.node1 is the leader.");
-});
-
-test("a link may select an incident before it arrives, and an unknown ID is ignored", () => {
-  const timeline = new Timeline();
-  timeline.selection.select(idle.incidents[1].id, 2);
-  timeline.update(idle);
-  assert.equal(timeline.selection.stepIndex, 2);
-  timeline.selection.select("gone", 2);
-  assert.deepEqual(
-    [timeline.selection.open.id, timeline.selection.stepIndex],
-    [idle.incidents[0].id, -1],
-  );
-});
-
-test("an ongoing invariant violation stays open in preference to newer incidents", () => {
-  const [newest, older, ...rest] = idle.incidents;
-  const violation = { ...older, kind: "invariant-violated", to: null };
-  const { selection } = timelineOf({ ...idle, incidents: [newest, violation, ...rest] });
-  assert.equal(selection.open.id, older.id);
 });
 
 test("durations are formatted in a unit that suits their length", () => {
@@ -204,35 +164,4 @@ test("a time includes its date if it is on another day", () => {
   const noon = new Date(2026, 10, 24, 12, 3, 4).getTime() * 1000;
   assert.equal(dayTime(noon, noon + 3600e6), "12:03:04");
   assert.equal(dayTime(noon, noon + 86400e6), "24 Nov, 12:03:04");
-});
-
-test("names are shortened to the whole words in which they differ", async () => {
-  const { shortenNames } = await import("../../../../viz/ui/views/incident_diagram.js");
-  const short = (...names) => shortenNames(names).join(" ");
-  assert.equal(short("node0", "node1", "node2"), "0 1 2");
-  assert.equal(short("node1", "node10"), "1 10");
-  assert.equal(short("etcd-a.eu-1.example", "etcd-b.eu-1.example"), "a b");
-  assert.equal(short("10.0.0.11", "10.0.0.12"), "11 12");
-  assert.equal(short("berlin", "bern"), "berlin bern");
-  assert.equal(short("node", "node1"), "node node1");
-  assert.equal(short("alone"), "alone");
-});
-
-test("with many members, only those involved in the incident get a lane", async () => {
-  const { lanesOf } = await import("../../../../viz/ui/views/incident_diagram.js");
-  const many = withMembers(TIMELINES.nine, 15);
-  const lanes = lanesOf(many.incidents[0], many.members, false);
-  assert.deepEqual(lanes.labels, ["node0", "node2", "+13"]);
-});
-
-test("a member that is absent during the incident has no lane", async () => {
-  const { lanesOf } = await import("../../../../viz/ui/views/incident_diagram.js");
-  const states = [{ role: "follower", term: 2 }, { role: "absent" }, { role: "leader", term: 2 }];
-  const steps = [{ at: 1, icon: "elected", member: "node2", text: [], states }];
-  const lanes = lanesOf(
-    { id: "a", from: 1, to: 2, title: [], before: states, steps },
-    ["node0", "node1", "node2"],
-    false,
-  );
-  assert.deepEqual(lanes.labels, ["node0", "node2"]);
 });
