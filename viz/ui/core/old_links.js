@@ -20,6 +20,6 @@ export function translateLink(hash) {
   else if (view === "flat") start = "view=events&layout=flat";
   const [, , span = 0, from = 0, isByTime, index] = (valueOf("z") ?? "").split("_").map(Number);
   if (start === "view=overview" && isByTime) start += `&span=${span}&from=${from}`;
-  if (start === "view=overview" && index) start += `&index=${index}`;
+  if (start.startsWith("view=overview") && index) start += `&index=${index}`;
   return `#${[start, ...parts.filter((part) => !/^(view|story|z)\b/.test(part))].join("&")}`;
 }
