@@ -1,29 +1,22 @@
 // The entry point of vizor's web UI, and an overview of the module.
 //
-// The UI shows a Raft cluster that reports to vizor, or a recording from a file. It consists
-// of plain ES modules and custom elements, without a framework or a required build step. Types are
-// JSDoc comments that TypeScript checks. cmake/ui.cmake bundles the files into the binary.
+// The UI shows a Raft cluster that reports to vizor, or a recording from a file. It consists of ES
+// modules that render with Preact (core/html.js), and need no build step. Types are JSDoc comments
+// that TypeScript checks. cmake/ui.cmake bundles the files into the binary. The Raft lessons have a
+// page of their own; see lessons.js.
 //
-// The UI has three levels. The URL fragment selects one (core/view_registry.js):
+// The page is at one view and one moment, and the URL holds both (core/page.js). The data is in two
+// objects (core/shell.js), which one WebSocket (core/net.js) keeps up to date:
 //
-// * The home view (this file) shows the cluster's health, findings, members and incidents.
-//   vizor detects the incidents and writes their text. The Timeline class (core/timeline.js) holds
-//   that data and the user's selection.
-// * The advanced views (advanced.js) show the stage, with the nodes, their logs and their messages,
-//   and also individual events, checks and metrics. The Store class (core/store.js) holds their
-//   state.
-// * The console (console.js) shows keys, clients, space and leases.
+// * The Timeline has what vizor has concluded: its verdicts, the findings and the incidents.
+// * The Store has the events, and derives the cluster at the page's moment from them.
 //
-// The Raft lessons have a page of their own; see lessons.js.
-//
-// Data flows in one direction. One WebSocket (core/net.js) delivers vizor's messages to the
-// Timeline and the Store, and user input calls their methods. Each change schedules a frame, in
-// which the draw() methods of the views (views/) read the state and update the DOM or a canvas.
-// Most views keep a `key` that identifies the data they drew last, and return early if it has not
-// changed. Older events are fetched over HTTP when a view needs them.
+// Data flows in one direction. A message from vizor changes the data, and user input moves the
+// page. Either schedules a frame, in which draw() renders the whole page (views/frame/frame.js).
+// No component keeps a copy of the moment, so no two can disagree about it.
 //
 // The Store keeps a bounded number of events (core/journal.js); vizor searches all of them
-// (core/search.js). To show the cluster at an earlier event, the Store replays events from the
+// (core/search.js). To show the cluster at an earlier moment, the Store replays events from the
 // nearest keyframe (core/replay.js, core/model.js). That yields roles and logs. Whether a node is
 // alive, and which faults are active, is always vizor's verdict for that time.
 //
@@ -31,8 +24,8 @@
 //
 // * The event log is vizor's ordered list of the events of all nodes. An event's ordinal, `n`, is
 //   its position in that list. An ordinal of -1 means "no event".
-// * The cursor is the event at which all advanced views show the cluster. It follows the latest
-//   event until the user pauses or selects an event.
+// * The moment is now, or a time in the past. It can name an event, which is then selected.
+// * The cursor is the last event at or before the moment.
 // * A fold is a range of ordinals whose events the UI has not loaded. It occupies one table row.
 // * Routine events are heartbeats, their replies and periodic statistics. They are hidden by
 //   default.
@@ -42,7 +35,8 @@
 // Rules, most of which test/system/ui/unit/hygiene.test.mjs enforces:
 //
 // * Keys, values, node IDs and log lines are untrusted. They pass through core/sanitize.js and
-//   enter the DOM only as text nodes or allow-listed attributes (core/dom.js).
+//   enter the DOM only as text, never as markup, a style or the start of a URL.
+// * Only core/page.js and the frame touch the address and the history of the browser.
 // * All URLs are relative, because a reverse proxy may serve the UI under a path prefix. Nothing is
 //   loaded from another origin.
 

@@ -1,5 +1,5 @@
-// Preact, and the elements that all views share. Strings become text nodes, so untrusted data cannot
-// inject markup. It must never become the name of a tag or a property, or the whole of a URL.
+// Preact, and the elements that all views share. Strings become text nodes, so untrusted data
+// cannot inject markup. It must never become the name of a tag or a property, or a whole URL.
 
 import { h } from "../vendor/preact/index.js";
 import { iconPath } from "./icons.js";

@@ -1,4 +1,4 @@
-// The state of the cluster after a sequence of events, which the advanced views draw. The model is
+// The state of the cluster after a sequence of events, which the views draw. The model is
 // deterministic, and anything that no event has reported remains unknown. Whether a node is alive
 // is not part of it: only vizor decides that (Timeline.momentAt).
 

@@ -14,12 +14,18 @@ export function translateLink(hash) {
     parts.find((part) => part.split("=")[0] === name)?.slice(name.length + 1);
   const [view = "", story] = [valueOf("view"), valueOf("story")];
   if (VIEWS.includes(view)) return hash;
-  let start = "view=overview";
-  if (story !== undefined) start = story ? `view=health&incident=${story}` : "view=health";
-  else if (view === "nodes") start = "view=events";
-  else if (view === "flat") start = "view=events&layout=flat";
-  const [, , span = 0, from = 0, isByTime, index] = (valueOf("z") ?? "").split("_").map(Number);
-  if (start === "view=overview" && isByTime) start += `&span=${span}&from=${from}`;
-  if (start.startsWith("view=overview") && index) start += `&index=${index}`;
-  return `#${[start, ...parts.filter((part) => !/^(view|story|z)\b/.test(part))].join("&")}`;
+  const rest = parts.filter((part) => !/^(view|story|z|f)\b/.test(part));
+  const [isOpen, , span, from, isByTime, index] = (valueOf("z") ?? "").split("_").map(Number);
+  /** @type {Record<string, unknown>} */
+  let fields = { view: "overview", ...(isByTime && { span, from }), index };
+  if (story !== undefined) fields = { view: "health", incident: story };
+  if (view === "nodes" || view === "flat") {
+    // The word "-hb" in the filter hid the heartbeats.
+    const words = (valueOf("f") ?? "-hb").split(/\+|%20/);
+    const f = words.filter((word) => word !== "-hb").join("+");
+    const hb = words.includes("-hb") ? 0 : 1;
+    fields = { view: "events", layout: view === "flat" && view, f, hb, open: isOpen };
+  }
+  const given = Object.entries(fields).filter(([, value]) => value);
+  return `#${[...given.map((field) => field.join("=")), ...rest].join("&")}`;
 }

@@ -30,14 +30,18 @@ const STYLE = FILES.filter((file) => file.name.endsWith(".css"))
   .join("");
 
 const BANNED = [
-  /innerHTML/,
+  /innerHTML/i,
+  /(set|parse)HTML/,
   /outerHTML/,
   /insertAdjacentHTML/,
   /document\.write/,
   /\beval\b/,
   /new Function/,
-  /setAttribute\(\s*["'`]on/,
-  /setAttribute\(\s*["'`]style/,
+  /setAttribute/,
+  // Preact passes these properties to the element as they are.
+  /\bstyle: ["'`][\w-]+:|cssText/,
+  /\bon[A-Za-z]+: ["'`]/,
+  /\bh\(\s*"(script|style|iframe|object|embed|base|link|meta)"/,
   /srcdoc/,
   /createContextualFragment/,
   /DOMParser/,
@@ -53,13 +57,11 @@ test("no script turns text into markup or code", () => {
   }
 });
 
-test("attributes are set in one place, by an allow-list without handlers and styles", () => {
-  for (const { name, text } of SCRIPTS) {
-    if (name !== "core/dom.js") assert.doesNotMatch(text, /\.setAttribute(NS)?\(/, name);
+test("only the page's state and the frame touch the address", () => {
+  const owners = /^(core\/(page|startup_token)\.js|views\/frame\/|lessons\/)/;
+  for (const { name, text } of SCRIPTS.filter((file) => !owners.test(file.name))) {
+    assert.doesNotMatch(text, /location\.(hash|replace|assign)|(push|replace)State/, name);
   }
-  const list = SCRIPTS.find((file) => file.name === "core/dom.js").text;
-  const allowed = list.slice(list.indexOf("new Set(["), list.indexOf("]);"));
-  assert.doesNotMatch(allowed, /"(on\w+|style|href|src|action|formaction|xlink:href)"/);
 });
 
 test("the document has no inline script, style or handler", () => {
@@ -127,9 +129,9 @@ test("no file contains emoji, which need a font that may be missing", () => {
   for (const { name, text } of FILES) assert.doesNotMatch(text, /\p{Extended_Pictographic}/u, name);
 });
 
-test("the console and the advanced views share no class that one of them styles everywhere", () => {
-  const sheets = ["console.css", "advanced.css"].map(
-    (name) => FILES.find((file) => file.name === name).text,
+test("the console and the panels share no class that one of them styles everywhere", () => {
+  const sheets = [["console"], ["frame", "stage", "panels", "events"]].map((names) =>
+    names.map((name) => FILES.find((file) => file.name === `styles/${name}.css`).text).join(""),
   );
   for (const [own, other] of [sheets, [...sheets].reverse()]) {
     const unscoped = [...own.matchAll(/(?:^|\})\s*\.([\w-]+)(?= \{|,)/gm)].map(([, name]) => name);

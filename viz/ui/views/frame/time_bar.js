@@ -142,14 +142,20 @@ function momentText() {
   return `${timeOfDay(shownAt())} ${sanitize(journal.row(selected)?.text ?? "", 120)}`;
 }
 
+/**
+ * @param {string} action
+ * @param {string} label
+ * @param {string} glyph
+ * @param {string} [id]
+ */
+function control(action, label, glyph, id) {
+  const onClick = () => runAction(action);
+  return h("button", { id, "data-action": action, "aria-label": label, onClick }, icon(glyph));
+}
+
 export function TimeBar() {
   const text = momentText();
   const isLive = isMoving() && !store.isPast;
-  /** @type {(action: string, label: string, glyph: string, id?: string) => import("../../core/html.js").Children} */
-  const control = (action, label, glyph, id) => {
-    const onClick = () => runAction(action);
-    return h("button", { id, "data-action": action, "aria-label": label, onClick }, icon(glyph));
-  };
   const steps = h(
     "div",
     { class: "steps" },

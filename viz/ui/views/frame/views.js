@@ -57,7 +57,7 @@ export function isEmpty() {
   return timeline.received && isConnected() && !summaryOf(timeline, 0) && !hasOnlyLogLines();
 }
 
-/** Returns the view that the URL names. Panels would be empty without events, so Health stands in. */
+/** Returns the view that the URL names. Health stands in for panels that would be empty. */
 export function shownView() {
   const view = TABLE.find(({ name }) => name === page.view) ?? HEALTH;
   return view.kind === "panels" && store.journal.end === 0 && isEmpty() ? HEALTH : view;
