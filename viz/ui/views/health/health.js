@@ -17,7 +17,7 @@ import { Findings } from "./findings.js";
 import { Incidents } from "./incidents.js";
 import { Members } from "./members.js";
 
-/** Members report once per second, so evidence this close to a recording's end lasted until then. */
+/** Members report once per second, so a problem seen this late in a recording had not ended. */
 const LAST_REPORT_US = 1.5e6;
 
 /** @typedef {import("../../core/timeline.js").Incident} Incident */

@@ -1,5 +1,5 @@
-// The member table in Health. At present, it has each member's latest metrics with sparklines of the
-// last minute, from GET api/members. For the past, it has only the roles.
+// The member table in Health. At present, it has each member's latest metrics with sparklines of
+// the last minute, from GET api/members. For the past, it has only the roles.
 
 import { transferLeadership } from "../../console/actions.js";
 import { bdi, h, useLayoutEffect } from "../../core/html.js";

@@ -36,9 +36,10 @@ const CHARTS = [
   ["rss", "Resident memory", "bytes"],
 ];
 
+/** @typedef {import("../../core/types.js").ClusterEvent} ClusterEvent */
 /** @typedef {import("../../core/timeline.js").Incident} Incident */
 
-/** The `node.stat` events in log order. @type {Poll<import("../../core/types.js").ClusterEvent[]>} */
+/** The `node.stat` events in log order. @type {Poll<ClusterEvent[]>} */
 const poll = new Poll(
   POLL_MS,
   (known) => `stats?from=${(known?.at(-1)?.n ?? -1) + 1}`,
