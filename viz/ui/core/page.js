@@ -33,8 +33,11 @@ export class Page {
   #timer = 0;
   /** The text of the banner, which belongs to the current view. */
   notice = "";
-  /** Asks for the page to be drawn. `streamed` is true if user input did not cause the change. */
-  changed = (/** @type {boolean} */ _streamed = false) => {};
+  /**
+   * Asks for the page to be drawn. `streamed` is true if user input did not cause the change.
+   * @type {(streamed?: boolean) => void}
+   */
+  changed = () => {};
 
   /** The view, or "" if the URL names none. */
   get view() {

@@ -214,7 +214,7 @@ export class Store {
   eventAt(at) {
     const { journal } = this;
     const n = journal.nearest(journal.atTime(Math.floor(at) + 1), -1, PRESENT);
-    const isLast = n + 1 >= Math.max(journal.end, this.liveFrom);
+    const isLast = n + 1 >= Math.max(journal.end, this.liveFrom) && at <= this.endAt;
     return n >= 0 && (isLast || journal.has(n + 1)) ? n : -1;
   }
 

@@ -83,11 +83,13 @@ test("a moment shows nothing until its own events are loaded", async () => {
   }
 });
 
-test("a moment that vizor no longer has is missing", async () => {
+test("a moment that vizor no longer has, or does not have yet, is missing", async () => {
   const store = connectedStore();
-  page.go({ at: timeOf(999) });
-  await store.loadMoment();
-  assert.deepEqual([store.status, store.cursor, store.cursorAt], ["missing", -1, timeOf(999)]);
+  for (const at of [timeOf(999), timeOf(9500)]) {
+    page.go({ at });
+    await store.loadMoment();
+    assert.deepEqual([store.status, store.cursor, store.cursorAt], ["missing", -1, at]);
+  }
 });
 
 test("a linked event is loaded, unless it has only the same ID as the one in the link", async () => {

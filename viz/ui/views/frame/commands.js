@@ -75,7 +75,7 @@ const TIME_ACTIONS = {
   "next-election": () => stepToElection(1),
   filter() {
     page.go({ view: "events" });
-    requestAnimationFrame(() => runAction("filter"));
+    requestAnimationFrame(() => shownView().module.keyActions["filter"]?.());
   },
 };
 

@@ -47,8 +47,8 @@ function PresentOnlyNote() {
 function contents({ name, kind, Component }) {
   const view = h(Component, {});
   if (kind === "console") return [store.isPast && h(PresentOnlyNote, {}), view];
-  // Without a time, a link to an event does not say which moment to show.
-  if (store.isPast && shownAt() === 0) return null;
+  // A link can name an event whose time is not known yet, or a time that has not come.
+  if (store.isPast && (shownAt() === 0 || shownAt() > store.endAt)) return null;
   if (kind === "document") return h("div", { id: "story" }, view);
   const lacksEvents = store.status !== "ready" && ["overview", "events"].includes(name);
   return h(

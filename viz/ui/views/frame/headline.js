@@ -43,6 +43,7 @@ export function shownSummary() {
   const summary = summaryOf(timeline, store.isPast ? shownAt() : 0);
   if (timeline.phase.name === "refused") return remark("Incompatible vizor version");
   if (store.isPast && shownAt() === 0) return remark("Looking for the linked event …");
+  if (summary && page.at > store.endAt) return remark("The linked time is after the last event.");
   if (summary && isLost() && !store.isPast) {
     return remark(
       timeline.vizor.isDemo ? "The demo has ended, or is unreachable." : "vizor is unreachable.",
