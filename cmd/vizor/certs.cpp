@@ -13,24 +13,31 @@
 namespace graftd::vizor {
 
 void resolve_client_certs(cli::CredentialFlags& flags, bool is_insecure) {
-  std::error_code ignored;  // apply_credentials() reports a missing file.
-  if (flags.certs.empty() || !std::filesystem::exists(flags.certs + "/tls.crt", ignored)) {
+  const auto has_file = [&](const std::string& name) {
+    std::error_code ignored;  // apply_credentials() reports a missing file.
+    return !flags.certs.empty() && std::filesystem::exists(flags.certs + "/" + name, ignored);
+  };
+  const bool has_certificate = has_file("tls.crt");
+  if (has_certificate) {
+    const std::optional<tls::CertificateInfo> own =
+        tls::Certificates({.directory = flags.certs}).own_certificate();
+    if (!own || own->subject.kind != tls::Subject::Kind::client) {
+      return;
+    }
+  } else if (!has_file("ca.crt") || has_file("tls.key")) {
     return;
   }
-  const std::optional<tls::CertificateInfo> own =
-      tls::Certificates({.directory = flags.certs}).own_certificate();
-  if (!own || own->subject.kind != tls::Subject::Kind::client) {
-    return;
-  }
-  if (is_insecure || std::filesystem::exists(flags.certs + "/vizor-tokens", ignored)) {
+  if (is_insecure || has_file("vizor-tokens")) {
     throw cli::UsageError(
         fmt::format("-certs: {} is a client's directory, which implies no login, so it cannot be "
                     "used with -insecure or a file vizor-tokens; give a server's directory",
                     flags.certs));
   }
   flags.cacert = flags.certs + "/ca.crt";
-  flags.cert = flags.certs + "/tls.crt";
-  flags.key = flags.certs + "/tls.key";
+  if (has_certificate) {
+    flags.cert = flags.certs + "/tls.crt";
+    flags.key = flags.certs + "/tls.key";
+  }
   flags.certs.clear();
 }
 

@@ -6,8 +6,9 @@
 namespace graftd::vizor {
 
 // If -certs is the directory of a client, which cannot serve TLS, replaces it with the flags that
-// only present its certificate to the nodes. That drops the login which -certs otherwise implies,
-// so this throws cli::UsageError if the user may rely on it: with -insecure or a token file there.
+// only reach the nodes: its CA, and its certificate if it has one. That drops the login which
+// -certs otherwise implies, so this throws cli::UsageError if the user may rely on it: with
+// -insecure or a token file there.
 // Throws std::runtime_error if the certificate cannot be loaded.
 void resolve_client_certs(cli::CredentialFlags& flags, bool is_insecure);
 

@@ -22,6 +22,12 @@ namespace json = boost::json;
 constexpr std::uint64_t inspection_limit_default = 100;
 constexpr std::uint64_t inspection_limit_max = 10'000;
 
+// A key or a prefix that is too long for a URL is sent as the body, and its parameter is empty.
+const std::string* find_name(const RouteRequest& input, std::string_view parameter) {
+  const std::string* name = find_parameter(input, parameter);
+  return name != nullptr && name->empty() ? &input.http_request.body : name;
+}
+
 ParseResult parse_inspection(const RouteRequest& input, kv::RangeRequest request) {
   request.limit = inspection_limit_default;
   if (auto error = parse_read_options(input, request)) {
@@ -135,8 +141,8 @@ json::object client_error_json(const net::ErrorTable::Entry& entry) {
 }  // namespace
 
 ParseResult parse_history(const RouteRequest& input) {
-  const std::string* key = find_parameter(input, "key");
-  const std::string* prefix = find_parameter(input, "prefix");
+  const std::string* key = find_name(input, "key");
+  const std::string* prefix = find_name(input, "prefix");
   if ((key == nullptr) == (prefix == nullptr) || (key != nullptr && key->empty())) {
     return http::bad_request(
         "give either key=KEY or prefix=TEXT; an empty prefix= selects all keys");
@@ -150,7 +156,7 @@ ParseResult parse_history(const RouteRequest& input) {
 }
 
 ParseResult parse_usage(const RouteRequest& input) {
-  const std::string* prefix = find_parameter(input, "prefix");
+  const std::string* prefix = find_name(input, "prefix");
   const kv::RangeMode mode = find_parameter(input, "skip") == nullptr
                                  ? kv::RangeMode::usage
                                  : kv::RangeMode::usage_by_name;

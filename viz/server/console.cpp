@@ -26,12 +26,9 @@ std::string get_bytes(const boost::json::object& body, std::string_view name) {
 }
 
 void add_step(boost::json::array& rows, const revert::Step& step) {
-  constexpr std::size_t rows_max = 500;
-  if (rows.size() < rows_max) {
-    rows.push_back({{"action", step.action()},
-                    {"key_base64", net::encode_base64(step.key)},
-                    {"reason", step.skipped}});
-  }
+  rows.push_back({{"action", step.action()},
+                  {"key_base64", net::encode_base64(step.key)},
+                  {"reason", step.skipped}});
 }
 
 revert::Plan make_plan(etcdclient::Client& client,
@@ -105,20 +102,17 @@ http::Response list_named_findings(std::string_view statuses) {
 }
 
 http::Response describe_value(const http::Request& request) {
-  constexpr std::size_t lines_max = 2000;
   const boost::json::object body = parse_body(request.body);
   const std::string before = get_bytes(body, "before");
-  values::Description description = values::describe(
+  const values::Description description = values::describe(
       get_bytes(body, "key"),
       get_bytes(body, "value"),
       body.contains("before") ? std::optional<std::string_view>(before) : std::nullopt);
-  const std::size_t line_count = description.lines.size();
-  description.lines.resize(std::min(line_count, lines_max));
   return http::json_response(
       200,
       net::to_json_text({{"title", description.title},
                          {"lines", boost::json::value_from(description.lines)},
-                         {"omitted_lines", line_count - description.lines.size()},
+                         {"is_truncated", description.is_truncated},
                          {"is_secret", description.is_secret},
                          {"is_being_deleted", description.is_being_deleted}}));
 }
@@ -140,11 +134,13 @@ http::Response revert_keys(const http::Request& request, etcdclient::Options clu
     const auto writes = std::ranges::count(plan.steps, "", &revert::Step::skipped);
     boost::json::array rows;
     if (is_preview) {
-      // The skipped keys of a large namespace must not push the writes out of the preview.
-      std::stable_partition(plan.steps.begin(), plan.steps.end(), [](const revert::Step& step) {
-        return step.skipped.empty();
-      });
-      std::ranges::for_each(plan.steps, [&](const revert::Step& step) { add_step(rows, step); });
+      for (const std::string_view action : {"delete", "change", "restore", "skip"}) {
+        for (const revert::Step& step : plan.steps) {
+          if (step.action() == action) {
+            add_step(rows, step);
+          }
+        }
+      }
     } else {
       require_stopped_controllers(client, plan.steps, [](std::chrono::seconds) {});
       write_steps(client, plan.steps, [&](const revert::Step& step) {
@@ -159,10 +155,9 @@ http::Response revert_keys(const http::Request& request, etcdclient::Options clu
                                net::to_json_text({{"present_revision", present.value},
                                                   {"summary", plan.summary()},
                                                   {"notes", boost::json::value_from(plan.notes)},
-                                                  {"steps", plan.steps.size()},
                                                   {"writes", writes},
                                                   {"written", written},
-                                                  {"rows", rows}}));
+                                                  {"rows", std::move(rows)}}));
   } catch (const revert::PlanError& error) {
     return http::bad_request(error.what());
   } catch (const grpc::CallError& error) {
@@ -173,6 +168,15 @@ http::Response revert_keys(const http::Request& request, etcdclient::Options clu
     }
     if (is_anonymous) {
       return failure(401, "unauthenticated", error.what());
+    }
+    if (std::string_view(error.what()).ends_with("has been compacted")) {
+      return failure(410,
+                     "compacted",
+                     "the revision has been compacted; choose a later one, or read it from an "
+                     "archive or a backup with graftd client revert -from");
+    }
+    if (std::string_view(error.what()).ends_with("is a future revision")) {
+      return failure(400, "bad_request", "the store has not reached that revision yet");
     }
     return failure(400, "bad_request", error.what());
   } catch (const etcdclient::Unavailable& error) {

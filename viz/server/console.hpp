@@ -12,7 +12,7 @@
 namespace graftd::viz::server {
 
 // Answers POST /vizor/describe, {"key","value","before"}, with the fields of a
-// values::Description. "before" is optional. "omitted_lines" counts those beyond the first 2,000.
+// values::Description. "before" is optional.
 http::Response describe_value(const http::Request& request);
 
 // Answers GET /vizor/findings with {"findings":[...]}: the current findings that contain names
@@ -21,8 +21,8 @@ http::Response describe_value(const http::Request& request);
 http::Response list_named_findings(std::string_view statuses);
 
 // Answers POST /vizor/revert, {"operand","exact","namespace","deleted","leased","destructive",
-// "revision"}, with a preview. If the request also has the "present_revision" of a preview, it
-// writes that plan.
+// "revision"}, with a preview, whose "rows" list every key: first the deletions, and then the
+// changes. If the request also has the "present_revision" of a preview, it writes that plan.
 http::Response revert_keys(const http::Request& request, etcdclient::Options cluster);
 
 }  // namespace graftd::viz::server

@@ -2,6 +2,7 @@
 
 #include "core/text/json_writer.hpp"
 #include "net/http/served_by_header.hpp"
+#include "net/http/server.hpp"
 #include "viz/json_value.hpp"
 #include "viz/server/console.hpp"
 
@@ -36,6 +37,7 @@ constexpr std::array store_routes = {
     StoreRoute{"GET", "/v1/top"},
     StoreRoute{"GET", "/v1/login"},
     StoreRoute{"POST", "/v1/login"},
+    StoreRoute{"DELETE", "/v1/login"},
     StoreRoute{"POST", "/key", true},
     StoreRoute{"POST", "/v1/txn", true},
     StoreRoute{"DELETE", "/v1/leases/*", true},
@@ -74,6 +76,30 @@ bool reaches_quorum(sources::ClusterAccess& cluster,
   return probe && probe->status < 500;
 }
 
+// A key can be far longer than a URL, so members also accept it as the body of a read.
+void move_long_key_to_body(http::Request& request) {
+  if (request.method != "GET" || request.target.size() <= http::ServerOptions{}.target_bytes_max) {
+    return;
+  }
+  std::optional<http::Headers> parameters = http::split_query(request.query);
+  if (!parameters) {
+    return;
+  }
+  request.target = request.path;
+  char separator = '?';
+  for (auto& [name, value] : *parameters) {
+    if (name == "after") {
+      request.body = std::move(value);
+      continue;
+    }
+    if (request.path != "/v1/kv" && (name == "key" || name == "prefix")) {
+      request.body = std::exchange(value, "");
+    }
+    request.target += separator + http::percent_encode(name) + "=" + http::percent_encode(value);
+    separator = '&';
+  }
+}
+
 }  // namespace
 
 std::variant<StoreRequest, http::Response> parse_store_request(std::string_view body) {
@@ -101,6 +127,10 @@ std::variant<StoreRequest, http::Response> parse_store_request(std::string_view 
     return http::bad_request(
         R"(expected a request of the web UI, such as {"method":"GET","target":"/v1/usage"}; send )"
         "others to a member");
+  }
+  // Without a token of the viewer, the request could revoke the one that vizor has.
+  if (request.method == "DELETE" && request.path == "/v1/login" && parsed.token.empty()) {
+    return http::bad_request("signing out requires the token that is to be revoked");
   }
   parsed.is_write = route->is_write;
   parsed.has_local_form = route->has_local_form;
@@ -164,8 +194,10 @@ http::Response StoreProxy::forward(StoreRequest request, bool uses_own_credentia
   preferred_ = chosen;
   const bool is_stale = !has_quorum && request.has_local_form;
   if (is_stale) {
-    request.request.target += request.request.query.empty() ? "?level=local" : "&level=local";
+    request.request.query += request.request.query.empty() ? "level=local" : "&level=local";
+    request.request.target = request.request.path + "?" + request.request.query;
   }
+  move_long_key_to_body(request.request);
   http::Response response = to_viewer(
       cluster_.call(addresses[chosen], std::move(request.request), caller, store_response_timeout));
   if (is_stale) {

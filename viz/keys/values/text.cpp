@@ -16,7 +16,6 @@ bool is_plain_text(std::string_view bytes) {
 }
 
 std::vector<std::string> to_lines(std::string_view bytes) {
-  constexpr std::size_t dump_bytes_max = 32 << 10;
   constexpr std::size_t row_bytes = 16;
   std::vector<std::string> lines;
   if (is_plain_text(bytes)) {
@@ -27,7 +26,7 @@ std::vector<std::string> to_lines(std::string_view bytes) {
     }
     return lines;
   }
-  for (std::size_t i = 0; i < std::min(bytes.size(), dump_bytes_max); i += row_bytes) {
+  for (std::size_t i = 0; i < bytes.size() && lines.size() <= line_count_max; i += row_bytes) {
     std::string digits;
     std::string text;
     for (const char c : bytes.substr(i, row_bytes)) {
@@ -35,9 +34,6 @@ std::vector<std::string> to_lines(std::string_view bytes) {
       text += c >= ' ' && c <= '~' ? c : '.';
     }
     lines.push_back(fmt::format("{:49}{}", digits, text));
-  }
-  if (bytes.size() > dump_bytes_max) {
-    lines.push_back(fmt::format("... {} more bytes", bytes.size() - dump_bytes_max));
   }
   return lines;
 }

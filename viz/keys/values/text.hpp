@@ -16,7 +16,7 @@ constexpr std::size_t line_count_max = 50'000;
 // Returns true if `bytes` is UTF-8 without control characters, other than tabs and line ends.
 bool is_plain_text(std::string_view bytes);
 
-// Returns the lines of plain text, and otherwise a hexadecimal dump of the first 32 KiB.
+// Returns the lines of plain text, and otherwise a hexadecimal dump.
 std::vector<std::string> to_lines(std::string_view bytes);
 
 }  // namespace graftd::viz::values

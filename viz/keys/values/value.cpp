@@ -152,14 +152,14 @@ Description describe(std::string_view key,
                      std::string_view value,
                      std::optional<std::string_view> before) {
   Description result = describe_one(key, value);
-  bool is_truncated = truncate(result.lines);
+  result.is_truncated = truncate(result.lines);
   if (before) {
     Description old = describe_one(key, *before);
-    is_truncated |= truncate(old.lines);
+    result.is_truncated |= truncate(old.lines);
     result.lines = diff_lines(old.lines, result.lines);
     result.is_secret = result.is_secret || old.is_secret;
   }
-  if (is_truncated) {
+  if (result.is_truncated) {
     result.lines.push_back(
         fmt::format(" ... only the first {} lines were decoded", line_count_max));
   }

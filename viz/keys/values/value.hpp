@@ -22,6 +22,7 @@ struct Description {
   std::vector<std::string> lines{};
   bool is_secret = false;  // It is a Kubernetes Secret, by its kind or else by its key.
   bool is_being_deleted = false;
+  bool is_truncated = false;  // The value has too many lines to show or to compare.
 };
 
 // Describes `value`. With `before`, the lines are the diff_lines() from that value. The last

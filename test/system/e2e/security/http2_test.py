@@ -110,6 +110,12 @@ class Http2(unittest.TestCase):
             wait_until("the members", lambda: vizor.get_json("/api/members")["members"])
         self.assertEqual(run_graftd("vizor", "serve", *flags, "-addr", "0.0.0.0:8090").returncode, 2)
 
+    def test_vizor_accepts_a_directory_with_only_the_ca_and_serves_only_loopback(self):
+        flags = ["-certs", self.cluster.certs("anybody"), "-nodes", self.cluster.endpoints()]
+        with Vizor(self.cluster.directory, "serve", *flags) as vizor:
+            self.assertIn("members", vizor.get_json("/api/members"))
+        self.assertEqual(run_graftd("vizor", "serve", *flags, "-addr", "0.0.0.0:8090").returncode, 2)
+
     def test_vizor_refuses_a_client_certificate_where_it_should_require_a_token(self):
         certs = shutil.copytree(self.cluster.certs("admin"), f"{self.cluster.directory}/copy")
         serve = ["vizor", "serve", "-certs", certs, "-nodes", self.cluster.endpoints()]
