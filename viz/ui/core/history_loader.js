@@ -4,7 +4,7 @@ import { findEvent, idOf } from "./causes.js";
 import { ROWS_MAX } from "./journal.js";
 import { page } from "./page.js";
 import { PRESENT } from "./schema.js";
-import { findNearest } from "./search.js";
+import { findNewest } from "./search.js";
 import { FETCH_MAX, fetchEvents } from "./source.js";
 
 /** The number of events to load initially, if vizor has that many. */
@@ -212,7 +212,7 @@ async function fetchOrdinal(id, end) {
     (await fetchEvents(n, 1)).some((event) => event.n === n && idOf(event) === id);
   if (await matches(number)) return number; // The event has no sequence number.
   for (let n = end; ;) {
-    n = await findNearest(`"seq":${number},`, n, -1);
+    [n = -1] = await findNewest("", `"seq":${number},`, 1, n);
     if (n < 0 || (await matches(n))) return n;
   }
 }

@@ -48,7 +48,7 @@ function createRow(event, flags) {
 
 /**
  * Returns the number of rows with an ordinal below `n`, which is also the position of row `n`.
- * @param {Row[]} rows In ascending order.
+ * @param {{n: number}[]} rows In ascending order.
  * @param {number} n
  */
 export function countBelow(rows, n) {

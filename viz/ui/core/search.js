@@ -1,100 +1,127 @@
-// Searches the entire event log, including events that are not loaded. A query is a text, a Raft
-// term ("T3") or a time of day ("14:56", "14:56:25.70"). vizor matches against the events' JSON.
+// Searches the events that vizor has and this tab has not loaded. vizor finds the candidates by
+// their needles, and the filter decides which of them match (filter.js).
 
-import { fetchEvents, fetchJson, source } from "./source.js";
-import { timeOfDay } from "./time.js";
+import { Heartbeats } from "./causes.js";
+import { needlesOf } from "./filter.js";
+import { Journal } from "./journal.js";
+import { fetchEvents, fetchJson } from "./source.js";
 
-const TIME = /^(\d\d):(\d\d)(?::(\d\d)(\.\d{1,4})?)?$/;
+/** Candidates are fetched in aligned pages of this many events, and this many pages in one step. */
+const PAGE = 256;
+const PAGES_MAX = 8;
+/** A page is fetched with this many events before it, which reveal the replies to heartbeats. */
+const LEAD = 32;
+/** vizor's events are in the order of their times, except for neighbors within this distance. */
+const DISORDER = 1000;
 const DAY_US = 86_400_000_000;
 /** A search for a time of day covers at most this many of the most recent days. */
 const DAYS_MAX = 60;
 const COMMITS_MAX = 8;
 const ENTRIES_MAX = 24;
 const ELECTIONS_MAX = 12;
-/** vizor scans a limited range per request. This limits the number of requests of one search. */
+/** vizor scans a limited range per request. This limits the number of requests of findNewest(). */
 const REQUESTS_MAX = 200;
 
 /** @typedef {import("./types.js").ClusterEvent} ClusterEvent */
-/** @typedef {1|-1} Step */
+/** @typedef {import("./filter.js").Filter} Filter */
+/** @typedef {{from: number, to: number}} Range The ordinals in [from, to). */
 
 /**
- * Returns the strings to search for in vizor's ASCII-only JSON: the text as a JSON fragment and as
- * the content of a JSON string.
- * @param {string} text
+ * Searches a part of `range`, from its start (step 1) or its end (step -1). Returns that part,
+ * which is never empty, and the matching rows of the pages that were fetched for it.
+ * @param {Filter} filter
+ * @param {Range} range
+ * @param {1|-1} step
  */
-export function searchPatterns(text) {
-  const term = /^T(\d+)$/.exec(text);
-  if (term) return [`"term":${term[1]},`];
-  const patterns = [text, JSON.stringify(text).slice(1, -1)].map((pattern) =>
-    pattern.replace(/[^ -~]/g, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`),
-  );
-  return [...new Set(patterns)];
+export async function searchPart(filter, range, step) {
+  const lists = needlesOf(filter.terms);
+  const plans = await Promise.all(lists.map((needles) => planByNeedles(needles, range, step)));
+  const first = Math.floor((step > 0 ? range.from : range.to - 1) / PAGE);
+  const allPages = Array.from({ length: PAGES_MAX + 1 }, (_, i) => first + i * step);
+  plans.push(plan(allPages, step > 0 ? range.to : range.from, range, step));
+  // The term with the rarest needles gets furthest.
+  const length = (/** @type {Range} */ { from, to }) => to - from;
+  plans.sort((a, b) => length(b.part) - length(a.part) || a.pages.length - b.pages.length);
+  const { part = range, pages = [] } = plans[0] ?? {};
+  const rows = await Promise.all(pages.map((page) => fetchPage(page * PAGE)));
+  return { part, rows: rows.flat().filter(filter.shows) };
 }
 
 /**
- * Returns the ordinal of the nearest matching event in the direction `step`, or -1. Ignores case.
- * @param {string} text
- * @param {number} from The ordinal to start from, exclusive.
- * @param {Step} step
+ * @param {string[]} needles
+ * @param {Range} range
+ * @param {1|-1} step
  */
-export async function findNearest(text, from, step) {
-  if (TIME.test(text)) return findNearestTime(text, from, step);
-  if (source.local) return findNearestLocal(source.local, text, from, step);
-  const found = await Promise.all(
-    searchPatterns(text).map((pattern) => findNearestRemote(fetchJson, pattern, from, step)),
+async function planByNeedles(needles, range, step) {
+  const start = step > 0 ? `from=${range.from}` : `before=${range.to}`;
+  const answers = await Promise.all(
+    needles.map((q) =>
+      fetchJson(`search?n=${PAGE * PAGES_MAX}&${start}&q=${encodeURIComponent(q)}`),
+    ),
   );
-  const hits = found.filter((n) => n >= 0);
-  if (hits.length === 0) return -1;
-  return step > 0 ? Math.min(...hits) : Math.max(...hits);
+  // vizor may have evicted the start of the range.
+  const stops = answers.map(({ next, first }) => (step < 0 && next <= first ? 0 : Number(next)));
+  const pages = answers.flatMap(({ numbers }) => numbers).map((n) => Math.floor(n / PAGE));
+  const sorted = [...new Set(pages)].sort((a, b) => (a - b) * step);
+  return plan(sorted, step > 0 ? Math.min(...stops) : Math.max(...stops), range, step);
 }
 
 /**
- * @param {ClusterEvent[]} events
- * @param {string} text
+ * Returns the pages to fetch in one step, and the part of `range` that they cover.
+ * @param {number[]} candidates The pages that may hold matches, in the order of the search.
+ * @param {number} stop The ordinal up to which the candidates are complete.
+ * @param {Range} range
+ * @param {1|-1} step
+ */
+function plan(candidates, stop, { from, to }, step) {
+  const omitted = candidates[PAGES_MAX];
+  const part =
+    step > 0
+      ? { from, to: Math.min(to, stop, (omitted ?? Infinity) * PAGE) }
+      : { from: Math.max(from, stop, ((omitted ?? -1) + 1) * PAGE), to };
+  const pages = candidates.filter((page) => page * PAGE < part.to && (page + 1) * PAGE > part.from);
+  return { part, pages };
+}
+
+/**
+ * Returns the rows of the page that starts at ordinal `from`.
  * @param {number} from
- * @param {Step} step
  */
-function findNearestLocal(events, text, from, step) {
-  const patterns = [...searchPatterns(text), ...(/^T\d+$/.test(text) ? [] : [text])].map(
-    (pattern) => pattern.toLowerCase(),
-  );
-  const matches = (/** @type {ClusterEvent} */ event) => {
-    if ((event.n - from) * step <= 0) return false;
-    const json = JSON.stringify(event).toLowerCase();
-    // Times from a clock without a date are displayed as seconds, so match that form too.
-    return (
-      patterns.some((pattern) => json.includes(pattern)) || timeOfDay(event.at).startsWith(text)
-    );
-  };
-  return (step > 0 ? events : events.slice().reverse()).find(matches)?.n ?? -1;
-}
-
-/**
- * Searches on the server. Each request scans a limited range and returns where to continue.
- * @param {(path: string) => Promise<any>} request
- * @param {string} text
- * @param {number} from
- * @param {Step} step
- */
-export async function findNearestRemote(request, text, from, step) {
-  const [parameter, limit] = step > 0 ? ["from", "end"] : ["before", "first"];
-  let at = Math.max(step > 0 ? from + 1 : from, 0);
-  for (;;) {
-    const found = await request(`search?n=1&${parameter}=${at}&q=${encodeURIComponent(text)}`);
-    if (found.numbers.length > 0) return Number(found.numbers[0]);
-    if (found.next === at || found.next === found[limit]) return -1;
-    at = found.next;
+async function fetchPage(from) {
+  const [journal, heartbeats] = [new Journal(), new Heartbeats()];
+  // vizor limits the size of a response, so large events take several requests.
+  for (let next = Math.max(from - LEAD, 0); next < from + PAGE; next = journal.end) {
+    const events = await fetchEvents(next, from + PAGE - next);
+    if (events.length === 0) break;
+    for (const event of events) journal.put(event, heartbeats.isRoutine(event));
   }
+  return journal.rows.filter(({ n }) => n >= from && n < from + PAGE);
 }
 
-// ---- searching by time ----
+// ---- times and ordinals, which need no scan ----
 
-/** Returns the first ordinal of the event log and one past the last. */
-async function logBounds() {
-  const { local } = source;
-  if (local) return { first: local[0]?.n ?? 0, end: (local.at(-1)?.n ?? -1) + 1 };
-  const { first, end } = await fetchJson("search?n=1&q=%22");
-  return { first: Number(first), end: Number(end) };
+/**
+ * Returns the parts of `log` to which a term for a time or an ordinal confines the matches.
+ * @param {Filter} filter
+ * @param {Range} log
+ * @returns {Promise<Range[]>} They may overlap.
+ */
+export async function confine({ terms }, log) {
+  const term = terms.find(({ field, negate }) => !negate && ["n", "time"].includes(field));
+  if (!term) return [log];
+  if (term.field === "n") {
+    return term.values.map(Number).map((n) => ({
+      from: term.op.startsWith("<") ? log.from : n,
+      to: term.op.startsWith(">") ? log.to : n + 1,
+    }));
+  }
+  const times = timeRanges(term.values[0] ?? "", await timeAt(log.from), await timeAt(log.to - 1));
+  return Promise.all(
+    times.map(async ({ from, to }) => ({
+      from: (await firstNotBefore(from, log)) - DISORDER,
+      to: (await firstNotBefore(to, log)) + DISORDER,
+    })),
+  );
 }
 
 /** @param {number} n */
@@ -103,16 +130,13 @@ async function timeAt(n) {
 }
 
 /**
- * Returns the first ordinal in [low, high) whose time is at least `us`, or `high`. Uses binary
- * search, because events are almost exactly in time order.
+ * Returns the first ordinal in the range whose time is at least `us`, or the end of the range.
  * @param {number} us
- * @param {number} low
- * @param {number} high
+ * @param {Range} range
  */
-async function firstNotBefore(us, low, high) {
-  let [from, to] = [low, high];
+async function firstNotBefore(us, { from, to }) {
   while (from < to) {
-    const middle = (from + to) >> 1;
+    const middle = Math.floor((from + to) / 2);
     if ((await timeAt(middle)) < us) from = middle + 1;
     else to = middle;
   }
@@ -120,40 +144,21 @@ async function firstNotBefore(us, low, high) {
 }
 
 /**
- * Returns the occurrences of a local time of day between `begin` and `end`, in µs, oldest first.
+ * Returns the periods between `begin` and `end` whose displayed times start with `text`, all in µs.
  * @param {string} text
- * @param {number} begin µs
- * @param {number} end µs
+ * @param {number} begin
+ * @param {number} end
  */
-export function matchingTimes(text, begin, end) {
-  const [, hours, minutes, seconds = "0", part = ""] = TIME.exec(text) ?? [];
-  const times = [];
-  for (let back = 0; back < DAYS_MAX && end - back * DAY_US > begin - DAY_US; back += 1) {
-    const day = new Date((end - back * DAY_US) / 1000);
-    day.setHours(Number(hours), Number(minutes), Number(seconds), 0);
-    const us = day.getTime() * 1000 + Math.round(Number(`0${part}`) * 1e6);
-    if (us >= begin - 60e6 && us <= end) times.unshift(us);
-  }
-  return times;
-}
-
-/**
- * Returns the nearest event at that time of day or, if there is none, the first event after it.
- * @param {string} text
- * @param {number} from
- * @param {Step} step
- */
-async function findNearestTime(text, from, step) {
-  const { first, end } = await logBounds();
-  if (first >= end) return -1;
-  const times = matchingTimes(text, await timeAt(first), await timeAt(end - 1));
-  for (const us of step > 0 ? times : times.reverse()) {
-    const begin = await firstNotBefore(us, first, end);
-    const next = step > 0 ? Math.max(begin, from + 1) : begin;
-    if (next >= end || (step < 0 && begin >= from)) continue;
-    if (next === begin || timeOfDay(await timeAt(next)).startsWith(text)) return next;
-  }
-  return -1;
+function timeRanges(text, begin, end) {
+  if (!text.includes(":")) return [{ from: Number(text) * 1e6 - 50, to: Number(text) * 1e6 + 50 }];
+  const timeOn = (/** @type {number} */ day, /** @type {string} */ padding) => {
+    const padded = text + padding.slice(text.length);
+    const [hours = 0, minutes = 0, seconds = 0] = padded.split(":").map(Number);
+    return new Date(day / 1000).setHours(hours, minutes, 0, 0) * 1000 + seconds * 1e6;
+  };
+  return Array.from({ length: DAYS_MAX }, (_, back) => end - back * DAY_US)
+    .map((day) => ({ from: timeOn(day, "00:00:00.0000"), to: timeOn(day, "00:00:59.999999") }))
+    .filter(({ from, to }) => to >= begin && from <= end);
 }
 
 // ---- fetching earlier events for the log views ----
@@ -184,12 +189,12 @@ export async function fetchEntryEvents(before) {
 
 /**
  * Returns the ordinals of about `count` of the newest events before `before` that contain `text`.
- * @param {string} type The type of the events, which lets vizor skip most of its log.
+ * @param {string} type The type of the events, which lets vizor skip most of its log, or "".
  * @param {string} text
  * @param {number} count
  * @param {number} before
  */
-async function findNewest(type, text, count, before) {
+export async function findNewest(type, text, count, before) {
   /** @type {number[]} */
   const numbers = [];
   let at = before;

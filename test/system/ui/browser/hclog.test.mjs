@@ -98,7 +98,7 @@ test("a line of plain text replaces the empty state", OPTIONS, async (t) => {
     await waitForText(page, "#headline", /Nothing has happened/);
     await post(vizor, "node0", ["hraftd started successfully"]);
     assert.ok(await page.isVisible(await waitForRow(page, /^hraftd started successfully$/)));
-    await page.click('#tabs [data-view="story"]');
+    await page.click('#tabs [data-view="health"]');
     await page.waitForSelector("vizor-events", { state: "hidden" });
     await waitForText(page, "#health", /only log lines[^]*The Events view lists them/);
   });

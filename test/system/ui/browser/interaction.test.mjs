@@ -5,6 +5,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
 import { sanitize } from "../../../../viz/ui/core/sanitize.js";
+import { timeOfDay } from "../../../../viz/ui/core/time.js";
 import { FakeVizor } from "../fake_vizor.mjs";
 import { FakeCluster } from "../fake_cluster.mjs";
 import { ARTIFACTS, OVERVIEW } from "./browser.mjs";
@@ -26,6 +27,9 @@ import { HOSTILE, HOSTILE_ONCE } from "./hostile.mjs";
 /** Fewer rows than fit in the window. */
 const ROWS_AT_ONCE = 12;
 
+const rowAt = async (page, n) => (await rowsOf(page)).find((row) => row.n === n);
+const waitForSelection = (page, n) =>
+  page.waitForSelector(`.row[data-n="${n}"][aria-selected="true"]`);
 const waitUntilFrozen = (page) => page.waitForSelector('#pause[aria-label="play"]');
 
 test("the UI shows the leader, and the new leader after an election", async () => {
@@ -97,6 +101,7 @@ test("a state update without events updates the nodes", async () => {
       await waitForText(page, '[data-node="node1"].troubled', /unreachable/);
       await waitForText(page, "#faults", /node1 is partitioned/);
       await waitForText(page, "#violations", /invariant violated: election safety node0 and/);
+      await showView(page, "events");
       await waitForText(page, "#counters", /malformed 2/);
     },
     { hash: OVERVIEW },
@@ -205,13 +210,11 @@ test("pausing freezes the view, counts new events and loses none", async () => {
     cluster.stop("node1");
     const [events, ...verdict] = cluster.drain();
     vizor.push(events, ...verdict);
-    await until(
-      "count the new events",
-      async () => (await page.textContent("#follow")) === `${events.length} new · Back to now`,
-    );
-    assert.equal(await page.textContent("#headline"), before);
-    assert.equal((await newestRow(page)).n, shown.n);
+    await waitForText(page, "#events-summary", new RegExp(` of ${vizor.events.length} `));
     await waitForText(page, "#pause-note", /^frozen at .*; now: node1 is down/);
+    assert.equal(await page.textContent("#headline"), before);
+    assert.deepEqual(await rowAt(page, shown.n), shown);
+    assert.equal(await page.getAttribute(".row[data-moment]", "data-n"), String(shown.n));
     await page.keyboard.press("l");
     await waitForText(page, "#headline", /node1 is down/);
     assert.equal((await newestRow(page)).n, vizor.events.length - 1);
@@ -298,13 +301,15 @@ test("the filter selects rows, is stored in the URL and reports syntax errors", 
     assert.ok(rows.length >= 6);
     assert.ok(rows.every((row) => typeOf(row) === "commit" && row.node === "node1"));
     await until("put the filter in the URL", () =>
-      page.evaluate(() => location.hash === "#view=nodes&f=node%3Anode1+type%3Acommit"),
+      page.evaluate(() => location.hash === "#view=events&f=node%3Anode1%20type%3Acommit&hb=1"),
     );
-    await setFilter(page, "nodes:node1");
-    await waitForText(page, "#filter-error", /“nodes” is not a field/);
+    await page.fill("#filter", "node:node1 term>x");
+    await waitForText(page, "#filter-error", /“term” needs a number/);
     assert.equal((await rowsOf(page)).length, rows.length);
+    await page.fill("#filter", "nodes:node1");
+    await waitForText(page, ".nothing", /“nodes” is not a field/);
     await setFilter(page, "key:absent");
-    assert.match(await page.innerText(".nothing"), /No events match this filter/);
+    await waitForText(page, ".nothing", /^No events match this search\. $/);
     await setFilter(page, "key:k3");
     assert.ok((await rowsOf(page)).every((row) => /k3/.test(row.text)));
     const again = await newTab(`${url}#f=type%3Avote&view=flat`);
@@ -315,6 +320,74 @@ test("the filter selects rows, is stored in the URL and reports syntax errors", 
     assert.equal(await again.page.getAttribute("#flat", "aria-pressed"), "true");
     await again.page.close();
   });
+});
+
+test("the search finds a write, the placeholder's node and the time of a heartbeat", async () => {
+  await withFakeCluster(async ({ vizor, page }) => {
+    assert.equal(await page.locator(".toolbar input").count(), 1);
+    const search = async (text, matches) => {
+      await page.fill("#filter", text);
+      const wanted = vizor.events.filter(matches).map(({ n }) => n);
+      await waitForText(page, "#events-summary", new RegExp(`^${wanted.length} found in all `));
+      await page.press("#filter", "Enter");
+      await waitForSelection(page, wanted.at(-1));
+    };
+    const [example, name] = /node:(\S+)/.exec(await page.getAttribute("#filter", "placeholder"));
+    await search(`${example} type:commit`, ({ node, type }) => node === name && type === "commit");
+    await search("k2=v2", ({ d }) => (d.entries?.[0] ?? d).key === "k2");
+    const time = timeOfDay(vizor.events.find(({ d }) => d.hb).at);
+    await search(time, ({ at }) => timeOfDay(at) === time);
+    // The heartbeat keeps its row when the search is cleared to see what surrounds it.
+    const { n } = (await rowsOf(page)).find((row) => row.selected);
+    await page.fill("#filter", "");
+    await waitForText(page, "#events-summary", /heartbeats hidden/);
+    await waitForSelection(page, n);
+  });
+});
+
+test("a click, the open row, its selected text and the position survive new events", async () => {
+  await withFakeCluster(
+    async ({ vizor, cluster, page }) => {
+      const addEvents = async () => {
+        for (let i = 0; i < 10; i += 1) cluster.write(`new${i}`, "x");
+        vizor.push(...cluster.drain());
+        await waitForText(page, "#events-summary", new RegExp(` of ${vizor.events.length} `));
+      };
+      const { n } = (await rowsOf(page))[3];
+      await page.hover(`.row[data-n="${n}"]`);
+      await page.mouse.down();
+      await addEvents();
+      await page.mouse.up();
+      await waitForSelection(page, n);
+      await page.locator(".open pre").selectText();
+      const state = async () => [
+        await rowsOf(page),
+        await page.evaluate(() => String(getSelection())),
+      ];
+      const before = await state();
+      assert.match(before[1], new RegExp(`"n": ${n}`));
+      await addEvents();
+      assert.deepEqual(await state(), before);
+    },
+    { writes: 20 },
+  );
+});
+
+test("the time bar and Back scroll the table to the row of their moment", async () => {
+  await withFakeCluster(
+    async ({ vizor, page }) => {
+      await page.keyboard.press("End");
+      const { n } = await newestRow(page);
+      await waitForSelection(page, n);
+      await page.click(".slider", { position: { x: 60, y: 25 } });
+      await until("select an early event", async () =>
+        (await rowsOf(page)).some((row) => row.selected && row.n < vizor.events.length / 2),
+      );
+      await page.goBack();
+      await waitForSelection(page, n);
+    },
+    { writes: 20 },
+  );
 });
 
 test("heartbeats are hidden by default and can be shown", async () => {

@@ -106,7 +106,7 @@ export async function recordPaints(page) {
     // request frames, because a tab that paints continuously has no time to process events.
     new MutationObserver(() => port2.postMessage(0)).observe(document.querySelector(".layer"), {
       subtree: true,
-      attributeFilter: ["data-n"],
+      childList: true,
     });
   });
 }

@@ -6,9 +6,10 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
+import { timeOfDay } from "../../../../viz/ui/core/time.js";
 import { EVENTS, OVERVIEW } from "./browser.mjs";
 import { newTab } from "./fixtures.mjs";
-import { headlineLeaderOf, showView, until, waitForLeader } from "./helpers.mjs";
+import { headlineLeaderOf, showView, until, waitForLeader, waitForText } from "./helpers.mjs";
 import { measureFrames, percentiles, startCpuMeter, throttleCpu } from "./measure.mjs";
 import { SKIP_PERFORMANCE, temporaryDirectory, UI_DIR, Vizor, writeMillion } from "./vizor.mjs";
 
@@ -188,6 +189,23 @@ test("U6: stepping to another event redraws the whole UI quickly", { skip }, asy
     assert.ok(percentiles(times).p50 < 500);
   } finally {
     await tab.page.close();
+  }
+});
+
+test("a search covers a million events quickly", { skip }, async () => {
+  const { page } = await newTab(vizor.url + EVENTS);
+  try {
+    await waitForLeader(page);
+    const [{ at }] = await vizor.getJson("/api/events?from=5000&n=1");
+    for (const text of ["absent=2", timeOfDay(at)]) {
+      const start = Date.now();
+      await page.fill("#filter", text);
+      const found = text.includes("=") ? "0" : "[1-9]";
+      await waitForText(page, "#events-summary", new RegExp(`^${found} found in all`), 60_000);
+      console.log(`# the search for ${text} took ${Date.now() - start} ms`);
+    }
+  } finally {
+    await page.close();
   }
 });
 

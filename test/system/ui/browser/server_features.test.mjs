@@ -9,6 +9,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { pathToFileURL } from "node:url";
 import { ROWS_MAX } from "../../../../viz/ui/core/journal.js";
+import { timeOfDay } from "../../../../viz/ui/core/time.js";
 import { recordedEvents, recordedText } from "../recorded.mjs";
 import { ARTIFACTS, OVERVIEW } from "./browser.mjs";
 import { press } from "./demo.mjs";
@@ -17,6 +18,7 @@ import {
   cursorOf,
   drop,
   exportHtml,
+  rowsOf,
   showView,
   until,
   waitForCursor,
@@ -26,6 +28,7 @@ import {
 import {
   freePort,
   idleLines,
+  INTERVAL_US,
   PROGRAM,
   SKIP_IF_NOT_BUILT,
   SKIP_IF_NOT_BUNDLED,
@@ -57,32 +60,44 @@ async function withReplay(run) {
   }
 }
 
-test("search covers all stored events, forward and backward", { skip }, async () => {
-  await withReplay(async ({ page, vizor }) => {
-    const { numbers } = await vizor.getJson(`/api/search?q=${encodeURIComponent('"to":"leader"')}`);
-    assert.ok(numbers.length >= 2 && numbers[0] < 1000, String(numbers));
+test("the search box finds events that are not loaded, live and in a file", { skip }, async () => {
+  await withReplay(async ({ page }) => {
+    const events = recordedEvents();
+    const search = async (text, matches) => {
+      const wanted = events.filter(matches).map(({ n }) => n);
+      assert.ok(wanted[0] < 1000, `${text}: ${wanted}`);
+      await page.fill("#filter", text);
+      const summary = new RegExp(`^${wanted.length} found in all 3,300 events$`);
+      await waitForText(page, "#events-summary", summary);
+      assert.deepEqual(
+        (await rowsOf(page)).map(({ n }) => n),
+        wanted,
+      );
+      return wanted;
+    };
+    const { key, val } = events.find(({ type, d }) => type === "client.req" && d.val).d;
+    const isWrite = ({ d }) =>
+      [d, ...(d.entries ?? []), ...(d.keys ?? [])].some((of) => of.key === key && of.val === val);
     await page.keyboard.press("/");
-    await page.focus("#find");
-    await page.keyboard.type('"to":"LEADER"');
-    for (const n of [...numbers].reverse()) {
-      await page.keyboard.press("Shift+Enter");
+    await search(`${key}=${val}`, isWrite);
+    const { at } = events.find(({ d }) => d.hb);
+    await search(timeOfDay(at), (event) => timeOfDay(event.at) === timeOfDay(at));
+    const elections = await search("type:role LEADS", (event) =>
+      ELECTIONS.some(({ n }) => n === event.n),
+    );
+    for (const n of elections.toReversed()) {
+      await page.keyboard.press("Enter");
       await waitForCursor(page, n);
     }
     await waitForText(page, "vizor-inspector", /node0 leads term 2/);
     await page.keyboard.press("Shift+Enter");
-    await waitForCursor(page, numbers.at(-1));
-    await until("report that the search wrapped", async () =>
-      /“"to":"LEADER"”: search wrapped to the end/.test(await page.textContent("#banner")),
-    );
-    await page.keyboard.press("Escape");
-    for (const n of numbers.slice(0, 2)) {
-      await page.click('[data-action="next-match"]');
-      await waitForCursor(page, n);
-    }
-    await until("hide the banner", () => page.isHidden("#banner"));
-    await page.click('[data-action="previous-match"]');
-    await waitForCursor(page, numbers[0]);
+    await waitForCursor(page, elections[1]);
     await page.screenshot({ path: join(ARTIFACTS, "found.png") });
+
+    await drop(page, ["run.ndjson", recordedText()]);
+    await waitForText(page, "#banner", /3300 events/);
+    await showView(page, "events");
+    await search(`${key} = ${val}`, isWrite);
   });
 });
 
@@ -107,9 +122,10 @@ test("a full tab drops events, and search and links still find them", { skip }, 
     await sendUpTo(ROWS_MAX + 5000);
     assert.ok((await slider("min")) > 5000);
     await page.click("#heartbeats");
-    await page.fill("#find", '"seq":101,');
-    await page.press("#find", "Enter");
+    await page.fill("#filter", timeOfDay(begin + 300 * INTERVAL_US));
+    await page.press("#filter", "Enter");
     await waitForCursor(page, 300);
+    await page.fill("#filter", "");
     await sendUpTo(ROWS_MAX + 30_000);
     assert.equal(await cursorOf(page), 300);
     assert.ok(await page.isVisible('.row[data-n="300"][aria-selected="true"]'));
@@ -197,7 +213,7 @@ test(
     }
     await page.keyboard.press("]");
     await assertVerdictOfSecondElection(page);
-    await showView(page, "story");
+    await showView(page, "health");
     await waitForText(page, "vizor-journey", /node0 was cut off[^]*node0 bootstrapped/);
     assert.deepEqual(await problems(), []);
     await page.close();

@@ -4,10 +4,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Journal, ROWS_MAX } from "../../../../viz/ui/core/journal.js";
 import { ELECTION, FOLD, GAP, LATE, PRESENT } from "../../../../viz/ui/core/schema.js";
+import { parseFilter } from "../../../../viz/ui/core/filter.js";
 import { Rows } from "../../../../viz/ui/core/table.js";
 import { event, journalOf } from "./support.mjs";
-
-const ALL = () => true;
 
 test("a row returns the fields of its event", () => {
   const journal = journalOf(event(3, { node: "n\u0000x", text: "grüße \u{1f600}", late: true }));
@@ -78,8 +77,8 @@ test("a fold is one row that stands for its whole range of ordinals", () => {
   const journal = journalOf(event(0));
   journal.putFold({ from: 1, to: 100, counts: {} });
   journal.put(event(100), false);
-  const rows = new Rows();
-  rows.refilter(journal, ALL);
+  const rows = new Rows(parseFilter(""));
+  rows.update(journal);
   assert.deepEqual(
     rows.list.map(({ n }) => n),
     [0, 1, 100],

@@ -2,22 +2,19 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { compileFilter, DEFAULT_FILTER, parseFilter } from "../../../../viz/ui/core/filter.js";
+import { parseFilter } from "../../../../viz/ui/core/filter.js";
 import { reduce } from "../../../../viz/ui/core/reduce.js";
 import { Rows } from "../../../../viz/ui/core/table.js";
 import { clientState, event } from "./support.mjs";
 
 // Returns the text of each row that the table shows for `events`. `others` is the number of peers.
-function rowsOf(events, { others = 2, filter = DEFAULT_FILTER } = {}) {
+function rowsOf(events, { others = 2, showsRoutine = false } = {}) {
   const client = clientState();
   reduce(client, { type: "events", from: 0, events });
   const { journal } = client;
-  const rows = new Rows();
-  rows.refilter(journal, compileFilter(parseFilter(filter)));
-  return Array.from({ length: rows.length }, (_, at) => {
-    const { n, text } = journal.row(rows.at(at));
-    return journal.repeated.get(n)?.describe(text, others) ?? text;
-  });
+  const rows = new Rows(parseFilter("", showsRoutine));
+  rows.update(journal);
+  return rows.list.map(({ n, text }) => journal.repeated.get(n)?.describe(text, others) ?? text);
 }
 
 // Returns two events: n1 sends a heartbeat to `to`, and the message is dropped.
@@ -38,7 +35,7 @@ test("dropped heartbeats collapse into one row that names the unreached peers", 
   const all = [0, 1, 2, 3].flatMap((at) => lost(at * 2, at % 2 ? "n2" : "n3"));
   assert.deepEqual(rowsOf(all), ["4 heartbeats from n1 reach no peer"]);
   assert.deepEqual(rowsOf(all, { others: 4 }), ["4 heartbeats from n1 do not reach n3, n2"]);
-  assert.equal(rowsOf(all, { filter: "" }).length, 8);
+  assert.equal(rowsOf(all, { showsRoutine: true }).length, 8);
   assert.deepEqual(rowsOf(lost(0, "n2")), ["n1 loses a message to n2: loss"]);
 });
 

@@ -1,114 +1,107 @@
-// Tests core/search.js: searching through vizor's API and in a local file.
+// Tests core/search.js: a search through vizor's API finds what the filter finds in the tab.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { createSeeker } from "../../../../viz/ui/core/cursor.js";
-import { findNearest, findNearestRemote, searchPatterns } from "../../../../viz/ui/core/search.js";
-import { source } from "../../../../viz/ui/core/source.js";
+import { parseFilter } from "../../../../viz/ui/core/filter.js";
+import { Rows } from "../../../../viz/ui/core/table.js";
+import { asVizorJson, event, journalOf } from "./support.mjs";
 
-// Fakes /api/search for an event log [first, end) in which the ordinals `matches` match. Each
-// request scans at most `reach` events. Returns the fetch function and the requested paths.
-function fakeSearchApi(matches, { first = 0, end = 1000, reach = 100 } = {}) {
-  const paths = [];
-  const fetchJson = async (path) => {
-    paths.push(path);
-    const [, direction, at] = /^search\?n=1&(from|before)=(\d+)&q=/.exec(path);
-    const begin = Math.min(Math.max(Number(at), first), end);
-    if (direction === "from") {
-      const stop = Math.min(begin + reach, end);
-      const found = matches.find((n) => n >= begin && n < stop);
-      return { numbers: found === undefined ? [] : [found], next: found ?? stop, first, end };
+const COUNT = 12_000;
+const LOADED = 100;
+/** The fake scans this many events per request, and returns at most this many. */
+const [REACH, RESPONSE_MAX] = [5000, 200];
+const BEGIN = new Date(2026, 11, 20, 14, 56, 25).getTime() * 1000;
+
+// The events are 10 s apart, and so span two days.
+const EVENTS = Array.from({ length: COUNT }, (_, n) =>
+  event(n, {
+    at: BEGIN + n * 10e6,
+    node: `n${n % 3}`,
+    term: 1 + Math.floor(n / 5000),
+    type: n % 700 === 5 ? "vote" : "commit",
+    d: n % 1000 === 7 ? { key: "x", val: String(n % 3000) } : {},
+  }),
+);
+const TEXTS = EVENTS.map((one) => asVizorJson(one).toLowerCase());
+
+/** Fakes vizor, which has evicted the events before `first`. Returns what it has served. */
+function fakeVizor(t, first = 0) {
+  const served = { events: 0 };
+  const answer = (path, { from, before, n, q }) => {
+    if (path === "/api/events") {
+      const start = Math.max(Number(from), first);
+      const events = EVENTS.slice(start, start + Math.min(Number(n), RESPONSE_MAX));
+      served.events += events.length;
+      return events;
     }
-    const stop = Math.max(begin - reach, first);
-    const found = matches.findLast((n) => n < begin && n >= stop);
-    return { numbers: found === undefined ? [] : [found], next: found ?? stop, first, end };
+    const numbers = [];
+    let next = Math.max(Number(before ?? from), first);
+    for (let i = 0; i < REACH && numbers.length < n && next !== (before ? first : COUNT); i += 1) {
+      const at = before ? --next : next++;
+      if (TEXTS[at].includes(q.toLowerCase())) numbers.push(at);
+    }
+    return { numbers, next, first, end: COUNT };
   };
-  return { fetchJson, paths };
+  t.mock.method(globalThis, "fetch", async (path) => {
+    const { pathname, searchParams } = new URL(path, "http://vizor.invalid/");
+    return { ok: true, json: async () => answer(pathname, Object.fromEntries(searchParams)) };
+  });
+  return served;
 }
 
-test("the nearest match is found in either direction, across several requests", async () => {
-  const { fetchJson, paths } = fakeSearchApi([3, 500, 750]);
-  assert.equal(await findNearestRemote(fetchJson, "x", 3, 1), 500);
-  assert.equal(await findNearestRemote(fetchJson, "x", 500, 1), 750);
-  assert.equal(await findNearestRemote(fetchJson, "x", 750, 1), -1);
-  assert.equal(await findNearestRemote(fetchJson, "x", 750, -1), 500);
-  assert.equal(await findNearestRemote(fetchJson, "x", 500, -1), 3);
-  assert.equal(await findNearestRemote(fetchJson, "x", 3, -1), -1);
-  assert.ok(paths.length > 10);
-});
+function startSearch(text) {
+  const rows = new Rows(parseFilter(text));
+  rows.update(journalOf(...EVENTS.slice(-LOADED)), { from: 0, to: COUNT - LOADED });
+  return rows;
+}
 
-test("the query is URL-encoded, and without a cursor the search starts at the oldest event", async () => {
-  const { fetchJson, paths } = fakeSearchApi([0]);
-  assert.equal(await findNearestRemote(fetchJson, "a&b c", -1, 1), 0);
-  assert.match(paths[0], /from=0&q=a%26b%20c$/);
-  assert.equal(await findNearestRemote(fetchJson, "x", -1, -1), -1);
-});
+async function searchAll(text, step) {
+  const rows = startSearch(text);
+  while (rows.gaps.length > 0) {
+    await rows.search(rows.gaps.at(-1), step);
+    assert.equal(rows.error, "");
+  }
+  return rows.list.map(({ n }) => n);
+}
 
-test("the search terminates if the oldest events have been evicted", async () => {
-  const { fetchJson } = fakeSearchApi([], { first: 400 });
-  assert.equal(await findNearestRemote(fetchJson, "x", 10, -1), -1);
-  assert.equal(await findNearestRemote(fetchJson, "x", 10, 1), -1);
-});
+const ALL_ROWS = journalOf(...EVENTS).rows;
+const expected = (text) => ALL_ROWS.filter(parseFilter(text).shows).map(({ n }) => n);
 
-test("a recording opened from a file is searched in the browser", async () => {
-  source.local = [{ n: 0, text: "Vote" }, { n: 1 }, { n: 2, d: { key: "vote" } }];
-  try {
-    assert.equal(await findNearest("VOTE", 0, 1), 2);
-    assert.equal(await findNearest("vote", 2, -1), 0);
-    assert.equal(await findNearest("vote", 2, 1), -1);
-  } finally {
-    source.local = null;
+// Each case has a search, and the most events that it may fetch.
+for (const [text, fetchedMax] of [
+  ["x=7", 1200],
+  ["node:n1 x=7", 1200],
+  ["type:vote,role T2", 6000],
+  ["nothing", 0],
+  ["n<10", 300],
+  ["n:5,9000", 600],
+  ["14:57:05", 5500],
+  ["14:58", 5500],
+  ["-node:n1 term<2", Infinity],
+]) {
+  test(`the search ${text} finds every match once, in either direction`, async (t) => {
+    const served = fakeVizor(t);
+    for (const step of [-1, 1]) {
+      served.events = 0;
+      assert.deepEqual(await searchAll(text, step), expected(text));
+      assert.ok(served.events <= fetchedMax, `${served.events} events were fetched`);
+    }
+    assert.equal(expected(text).length === 0, text === "nothing");
+  });
+}
+
+test("a search ends if vizor has evicted its oldest events", async (t) => {
+  fakeVizor(t, 4000);
+  for (const text of ["x=7", "-node:n1", "14:58"]) {
+    const remaining = expected(text).filter((n) => n >= 4000);
+    for (const step of [-1, 1]) assert.deepEqual(await searchAll(text, step), remaining, text);
   }
 });
 
-test("the search wraps around, and reports when nothing matches", async () => {
-  source.local = [0, 1, 2, 3].map((n) => ({ n, at: 1e15, text: n % 2 ? "votes for n2" : "x" }));
-  const journal = { count: 4, has: () => true };
-  const store = {
-    journal,
-    cursor: 3,
-    position: 4,
-    notice: "",
-    changed() {},
-    history: { loading: false, async loadAround() {} },
-  };
-  const { find } = createSeeker(store, (n) => (store.cursor = n));
-  try {
-    await find("votes for", 1);
-    assert.deepEqual([store.cursor, store.notice], [1, "“votes for”: search wrapped to the start"]);
-    await find("votes for", 1);
-    assert.deepEqual([store.cursor, store.notice], [3, ""]);
-    await find("votes for", -1);
-    await find("votes for", -1);
-    assert.deepEqual([store.cursor, store.notice], [3, "“votes for”: search wrapped to the end"]);
-    await find("nothing", 1);
-    assert.deepEqual([store.cursor, store.notice], [3, "no event contains “nothing”"]);
-  } finally {
-    source.local = null;
-  }
-});
-
-test("terms and times match as displayed, and text is escaped as vizor stores it", async () => {
-  const at = new Date(2026, 11, 20, 14, 56, 25, 703).getTime() * 1000;
-  source.local = [0, 0, 1.4, 61, 3600, 86_400].map((s, n) => ({
-    n,
-    at: at + s * 1e6,
-    term: n < 3 ? 3 : 30,
-    d: {},
-  }));
-  try {
-    assert.equal(await findNearest("T3", -1, 1), 0);
-    assert.equal(await findNearest("T3", 6, -1), 2);
-    assert.equal(await findNearest("T30", -1, 1), 3);
-    assert.equal(await findNearest("14:56:25", -1, 1), 0);
-    assert.equal(await findNearest("14:56:25", 0, 1), 1);
-    assert.equal(await findNearest("14:56:25", 1, 1), 5, "the same time on the next day");
-    assert.equal(await findNearest("14:56:25.70", 5, -1), 0);
-    assert.equal(await findNearest("14:57", -1, 1), 3);
-    assert.equal(await findNearest("14:58", -1, 1), 4, "the next event after that time");
-    assert.equal(await findNearest("23:59", -1, 1), 5);
-  } finally {
-    source.local = null;
-  }
-  assert.deepEqual(searchPatterns('Zürich "x"'), ['Z\\u00fcrich "x"', 'Z\\u00fcrich \\"x\\"']);
+test("a failed request leaves the gap, says why, and is not repeated at once", async (t) => {
+  t.mock.method(globalThis, "fetch", async () => ({ ok: false, status: 500 }));
+  const rows = startSearch("x=7");
+  while (await rows.search(rows.gaps[0], -1));
+  assert.match(rows.error, /HTTP 500/);
+  assert.deepEqual(rows.gaps, [{ from: 0, to: COUNT - LOADED }]);
 });

@@ -58,3 +58,9 @@ export function state(more = {}) {
     ...more,
   };
 }
+
+/** Returns an event as vizor stores it: as JSON that has only ASCII characters. */
+export function asVizorJson(value) {
+  const escape = (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`;
+  return JSON.stringify(value).replace(/[^ -~]/g, escape);
+}

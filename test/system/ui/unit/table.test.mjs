@@ -2,46 +2,58 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { parseFilter } from "../../../../viz/ui/core/filter.js";
 import { ROWS_MAX } from "../../../../viz/ui/core/journal.js";
 import { Rows, VirtualScroll } from "../../../../viz/ui/core/table.js";
 import { event, journalOf } from "./support.mjs";
 
-const ALL = () => true;
+const ordinalsOf = (rows) => rows.list.map(({ n }) => n);
 
-test("rows are found by ordinal", () => {
+function rowsOf(journal, text = "", earlier = undefined) {
+  const rows = new Rows(parseFilter(text));
+  rows.update(journal, earlier);
+  return rows;
+}
+
+test("rows are found by ordinal, and grow with the journal", () => {
   const journal = journalOf(event(2), event(5), event(9));
-  const rows = new Rows();
-  rows.refilter(journal, ALL);
+  const rows = rowsOf(journal);
   assert.deepEqual(
     [0, 2, 3, 9, 10].map((n) => rows.countBelow(n)),
     [0, 0, 1, 2, 3],
   );
   journal.put(event(10), false);
-  rows.refilter(journal, ALL, rows.scannedEnd);
-  assert.equal(rows.at(3), 10);
-  assert.equal(rows.at(4), -1);
-  assert.equal(rows.at(-1), -1);
+  rows.update(journal);
+  assert.deepEqual(ordinalsOf(rows), [2, 5, 9, 10]);
 });
 
-test("refiltering from an ordinal leaves the earlier rows unchanged", () => {
-  const journal = journalOf(event(3), event(4), event(5), event(6));
-  const rows = new Rows();
-  rows.refilter(journal, ALL);
-  rows.refilter(journal, ({ n }) => n % 2 === 0, 4);
-  assert.deepEqual(
-    rows.list.map(({ n }) => n),
-    [3, 4, 6],
-  );
+test("a search has a row for each range that it has not seen, until the journal loads it", () => {
+  const journal = journalOf(event(2), event(50));
+  journal.putFold({ from: 3, to: 50, counts: {} });
+  const rows = rowsOf(journal, "-n:1,2", { from: 0, to: 2 });
+  assert.deepEqual([ordinalsOf(rows), rows.matches], [[0, 3, 50], 1]);
+  for (const n of [0, 1]) journal.put(event(n), false);
+  rows.update(journal);
+  assert.deepEqual([ordinalsOf(rows), rows.gaps], [[0, 3, 50], [{ from: 3, to: 50 }]]);
 });
 
-test("a new journal replaces all old rows", () => {
-  const rows = new Rows();
-  rows.refilter(journalOf(event(3), event(50)), ALL);
-  rows.refilter(journalOf(event(7)), ALL);
-  assert.deepEqual(
-    rows.list.map(({ n }) => n),
-    [7],
-  );
+test("a search keeps the matches that the journal drops", () => {
+  const journal = journalOf(event(0), event(1), event(2));
+  const rows = rowsOf(journal, "n<2");
+  journal.remove(1);
+  journal.putFold({ from: 1, to: 2, counts: {} });
+  rows.update(journal);
+  assert.deepEqual([ordinalsOf(rows), rows.gaps], [[0, 1], []]);
+});
+
+test("a hidden heartbeat has a row while it is selected", () => {
+  const journal = journalOf(event(0), event(2));
+  journal.put(event(1), true);
+  const rows = rowsOf(journal);
+  rows.pin(journal.row(1));
+  assert.deepEqual(ordinalsOf(rows), [0, 1, 2]);
+  for (const row of [journal.row(2), null]) rows.pin(row);
+  assert.deepEqual(ordinalsOf(rows), [0, 2]);
 });
 
 function scroll(rows, viewport = 440) {
@@ -53,7 +65,7 @@ function scroll(rows, viewport = 440) {
 
 test("a table scrolls pixel by pixel", () => {
   const scroller = scroll(1000);
-  scroller.scrolledTo(2211);
+  scroller.moveTo(2211);
   assert.equal(scroller.y, 2211);
   assert.equal(scroller.firstRow, 100);
 });
