@@ -243,7 +243,7 @@ void Server::Impl::respond_from(BlockingPool& pool,
 http::Response Server::Impl::handle_status() const {
   const eventlog::Journal& journal = event_log.journal();
   const std::int64_t at_us = display_time_us();
-  const timeline::Timeline timeline = event_log.timeline(at_us);
+  const timeline::Timeline timeline = event_log.timeline(at_us, /*count=*/0);
   return ok_response({{"run", instance_id},
                       {"uptime_s", (clock.now_us() - started_us) / us_per_s},
                       {"journal",
@@ -272,9 +272,7 @@ http::Response Server::Impl::handle_timeline(const http::Request& request) const
     return http::json_error(
         400, "bad_request", "n must be an integer: the number of incidents, newest first");
   }
-  timeline::Timeline result = event_log.timeline(display_time_us());
-  result.keep_newest(*count);
-  return http::json_response(200, timeline::to_json(result));
+  return http::json_response(200, timeline::to_json(event_log.timeline(display_time_us(), *count)));
 }
 
 http::Response Server::Impl::handle_stats(const http::Request& request) const {

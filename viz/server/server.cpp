@@ -290,7 +290,7 @@ void Server::Impl::tick() {
 void Server::Impl::refresh_ui_state(std::int64_t now_us) {
   if (timeline_delta.version() == 0 ||
       now_us - timeline_updated_us >= Subscriber::timeline_interval_us) {
-    timeline_delta.update(event_log.timeline(display_time_us()));
+    timeline_delta.update(event_log.timeline(display_time_us(), TimelineDelta::incidents_max));
     timeline_updated_us = now_us;
   }
   if (cached_health.empty() || health_event_count != event_log.journal().next() ||

@@ -38,8 +38,8 @@ std::string timeless_overview_json(const timeline::Timeline& timeline) {
 
 void TimelineDelta::update(timeline::Timeline timeline) {
   const std::uint64_t next_version = version_ + 1;
-  record_withdrawn(timeline, next_version);
   timeline.keep_newest(incidents_max);
+  record_withdrawn(timeline, next_version);
   record_new_moments(timeline.moments, next_version);
   std::map<std::string, VersionedIncident> incidents;
   for (const timeline::Incident& incident : timeline.incidents) {
@@ -65,10 +65,11 @@ void TimelineDelta::record_new_moments(const timeline::Moments& moments, std::ui
   if (moments.empty()) {
     return;
   }
-  moment_versions_.erase(moment_versions_.begin(),
-                         moment_versions_.lower_bound(moments.front()->mark.at_us));
+  moments_.erase(moments_.begin(), moments_.lower_bound(moments.front()->mark.at_us));
   for (const auto& moment : moments) {
-    if (moment_versions_.try_emplace(moment->mark.at_us, version).second) {
+    VersionedMoment& known = moments_[moment->mark.at_us];
+    if (known.moment != moment) {
+      known = {moment, version};
       version_ = version;
     }
   }
@@ -81,9 +82,12 @@ void TimelineDelta::record_withdrawn(const timeline::Timeline& timeline, std::ui
   }
   std::erase_if(withdrawn_,
                 [&](const auto& withdrawn) { return current_ids.contains(withdrawn.first); });
-  for (const auto& [id, incident] : incidents_) {
-    if (!current_ids.contains(id)) {
-      withdrawn_.emplace_back(id, version);
+  // An incident that newer ones have displaced still holds.
+  const bool is_full = timeline.incidents.size() == incidents_max;
+  for (const timeline::Incident& known : timeline_.incidents) {
+    const bool is_displaced = is_full && known.from_us <= timeline.incidents.back().from_us;
+    if (!current_ids.contains(known.id) && !is_displaced) {
+      withdrawn_.emplace_back(known.id, version);
       version_ = version;
     }
   }
@@ -98,7 +102,7 @@ std::string TimelineDelta::message_since(std::uint64_t known_version) const {
     return incidents_.at(incident.id).version <= known_version;
   });
   std::erase_if(delta.moments, [&](const auto& moment) {
-    return moment_versions_.at(moment->mark.at_us) <= known_version;
+    return moments_.at(moment->mark.at_us).version <= known_version;
   });
   boost::json::array withdrawn;
   for (const auto& [id, version] : withdrawn_) {

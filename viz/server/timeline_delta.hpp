@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <memory>
 #include <string>
 #include <utility>
 
@@ -33,9 +34,10 @@ class TimelineDelta {
   std::uint64_t version() const { return version_; }
 
   // Returns the JSON "story" message that brings a client from `known_version` (0 for a new client)
-  // to version(). It contains `members`, `now`, `findings`, `leaders` and `healthy_periods`, which
-  // replace the client's copies; the `incidents` and `moments` that are new or changed; and `gone`,
-  // the IDs of incidents that were withdrawn because later events changed the diagnosis.
+  // to version(). It contains `members`, `now` and `findings`, which replace the client's copies;
+  // the `leaders` and `healthy_periods` that Timeline::keep_newest() leaves; the `incidents` and
+  // `moments` that are new or changed; and `gone`, the IDs of incidents that were withdrawn because
+  // later events changed the diagnosis.
   std::string message_since(std::uint64_t known_version) const;
 
  private:
@@ -46,6 +48,11 @@ class TimelineDelta {
     std::uint64_t version = 0;
   };
 
+  struct VersionedMoment {
+    std::shared_ptr<const timeline::Moment> moment;
+    std::uint64_t version = 0;
+  };
+
   void record_new_moments(const timeline::Moments& moments, std::uint64_t version);
   void record_withdrawn(const timeline::Timeline& timeline, std::uint64_t version);
 
@@ -53,8 +60,8 @@ class TimelineDelta {
   std::uint64_t version_ = 0;
   // The timeline without its incidents and without the current time, for detecting changes.
   std::string overview_json_;
-  std::map<std::string, VersionedIncident> incidents_;     // By incident ID.
-  std::map<std::int64_t, std::uint64_t> moment_versions_;  // By the time of the moment.
+  std::map<std::string, VersionedIncident> incidents_;  // By incident ID.
+  std::map<std::int64_t, VersionedMoment> moments_;     // By the time of the moment.
   // The IDs of withdrawn incidents, each with the version that withdrew it.
   std::deque<std::pair<std::string, std::uint64_t>> withdrawn_;
 };

@@ -46,6 +46,14 @@ CommandOrError make_node_command(const std::string& action, const json::object& 
   if (action == "isolate") {
     return CommandLine{"chaos", "isolate", node, "-id", "isolate"};
   }
+  if (action == "clear" && request.contains("id")) {
+    const std::string id(get_string(request, "id"));
+    if (!is_safe_argument(id)) {
+      return http::bad_request(
+          "id must be the ID of a fault; omit it to end all faults of the node");
+    }
+    return CommandLine{"chaos", "clear", "-on", node, id};
+  }
   if (action == "clear") {
     return CommandLine{"chaos", "clear", "-on", node};
   }

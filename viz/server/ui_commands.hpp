@@ -37,6 +37,7 @@ using CommandOrError = std::variant<CommandLine, http::Response>;
 // if the body is invalid. A command can only name nodes, so it reaches neither an address of its
 // choice nor this machine's kernel. The accepted forms are:
 //   {"action":"kill","node":"node0"}    (likewise pause, resume, isolate and clear)
+//   {"action":"clear","node":"node0","id":"delay"}    (ends only that fault of the node)
 //   {"action":"restart","node":"node0"}    (only if `is_demo`)
 //   {"action":"delay","node":"node0","time":"200ms"}
 //   {"action":"split","nodes":["node0","node1"]}

@@ -96,6 +96,18 @@ TEST_CASE("an incident that was merged into another is reported as removed") {
   CHECK(parse(delta.message_since(delta.version())).at("gone").as_array().empty());
 }
 
+TEST_CASE("an incident that newer ones have displaced is not reported as removed") {
+  TimelineDelta delta;
+  std::vector<viz::timeline::Incident> incidents;
+  for (int i = 0; i < 30; ++i) {
+    incidents.insert(incidents.begin(), make_incident(std::to_string(i), "It stopped."))->from_us =
+        i;
+    incidents.resize(std::min(incidents.size(), TimelineDelta::incidents_max));
+    delta.update(make_timeline(100, incidents));
+  }
+  CHECK(parse(delta.message_since(1)).at("gone").as_array().empty());
+}
+
 TEST_CASE("a client receives only the moments that it lacks") {
   TimelineDelta delta;
   viz::timeline::Timeline timeline = make_timeline(9, {});
@@ -121,6 +133,9 @@ TEST_CASE("a client receives only the moments that it lacks") {
   delta.update(timeline);
   CHECK(delta.version() == last_version);
   CHECK(times_since(last_version).empty());
+  timeline.moments[1] = std::make_shared<viz::timeline::Moment>(*timeline.moments[1]);
+  delta.update(timeline);
+  CHECK(times_since(last_version) == std::vector<std::int64_t>{2});
 }
 
 TEST_CASE("/api/story returns the timeline with at most n incidents") {

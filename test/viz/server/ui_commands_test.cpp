@@ -73,6 +73,8 @@ TEST_CASE("each UI command maps to a graftd chaos command line") {
   CHECK(parse_command(R"({"action":"delay","node":"n1","time":"200ms"})") ==
         "chaos delay 200ms -on n1 -id delay");
   CHECK(parse_command(R"({"action":"clear","node":"n1"})") == "chaos clear -on n1");
+  CHECK(parse_command(R"({"action":"clear","node":"n1","id":"delay"})") ==
+        "chaos clear -on n1 delay");
   CHECK(parse_command(R"({"action":"heal"})") == "chaos clear -on cluster");
 }
 
@@ -89,6 +91,10 @@ TEST_CASE("a command that is invalid, or that names an address or the kernel, is
                            R"({"action":"isolate","node":"-force"})",
                            R"({"action":"split","nodes":[]})",
                            R"({"action":"split","nodes":["n1",{}]})",
+                           R"({"action":"clear","id":"delay"})",
+                           R"({"action":"clear","node":"n1","id":""})",
+                           R"({"action":"clear","node":"n1","id":null})",
+                           R"({"action":"clear","node":"n1","id":"-all"})",
                            R"({"action":"delay","node":"n1"})",
                            R"({"action":"delay","node":"n1","time":"-for"})"}) {
     CHECK_MESSAGE(parse_command(body) == "400", body);

@@ -139,7 +139,7 @@ class Testimony {
       if (peer == nullptr || !is_lost(*peer, *witness_)) {
         ++in_contact;
       }
-      if (!denies_leader(id)) {
+      if (!denies_leader(id, verdict)) {
         ++not_ruled_out;
       }
     }
@@ -163,7 +163,7 @@ class Testimony {
       verdict.members[peer.id] = assess_member(peer.id, !verdict.leader.empty());
     }
     for (const auto& [id, report] : current_) {
-      const bool is_delayed = id != verdict.leader &&
+      const bool is_delayed = id != verdict.leader && !healed_.contains(id) &&
                               has_finding(verdict, id, CauseCode::slow_link, Severity::critical) &&
                               !has_sound_link(id, verdict.leader);
       verdict.members[id] =
@@ -174,6 +174,13 @@ class Testimony {
         verdict.members[id] = standing;
       }
     }
+    const auto count_voters = [&](const auto& has_standing) {
+      return std::ranges::count_if(
+          voting, [&](const std::string& id) { return has_standing(verdict.members.at(id)); });
+    };
+    verdict.needs_delayed_voter =
+        2 * count_voters(is_absent) >= std::ssize(voting) &&
+        count_voters([](Standing standing) { return standing == Standing::delayed; }) > 0;
   }
 
   NameSet voters() const { return voters_known_to(*witness_); }
@@ -193,6 +200,21 @@ class Testimony {
              (witnessed_.contains(report->leader) ||
               (report->leaderless_us && !is_election_overdue(*report)));
     });
+  }
+
+  // Returns true if the election is overdue for some voter, and for all that are not absent. Late
+  // messages keep restarting the wait of a delayed voter, so is_electing() would come and go.
+  bool has_waited_in_vain(const Verdict& verdict) const {
+    bool is_any_overdue = false;
+    for (const std::string& id : verdict.voters) {
+      const MemberReport* report = find(id);
+      if (report != nullptr && is_election_overdue(*report)) {
+        is_any_overdue = true;
+      } else if (report != nullptr && !is_absent(verdict.members.at(id))) {
+        return false;
+      }
+    }
+    return is_any_overdue;
   }
 
   // Returns the current report of `id`, or null.
@@ -219,12 +241,25 @@ class Testimony {
     });
   }
 
+  // A delayed link keeps delivering the heartbeats of a leader that has long stepped down.
+  bool follows_former_leader(const MemberReport& member, const Verdict& verdict) const {
+    const MemberReport* leader = find(member.leader);
+    const auto is_slow = [&](const std::string& id) {
+      return has_finding(verdict, id, CauseCode::slow_link, Severity::critical);
+    };
+    return leader != nullptr && (is_slow(member.id) || is_slow(leader->id)) &&
+           leader->leader != leader->id &&
+           (leader->term > member.term ||
+            (leader->term == member.term && leader->role != "candidate"));
+  }
+
   // Returns true if `id` reports having no leader that can serve, unless the witness has found one
   // since.
-  bool denies_leader(const std::string& id) const {
+  bool denies_leader(const std::string& id, const Verdict& verdict) const {
     const MemberReport* report = find(id);
-    const auto lacks_leader = [this](const MemberReport& member) {
-      return member.leader.empty() || witnessed_.contains(member.leader);
+    const auto lacks_leader = [&](const MemberReport& member) {
+      return member.leader.empty() || witnessed_.contains(member.leader) ||
+             follows_former_leader(member, verdict);
     };
     return report != nullptr && lacks_leader(*report) &&
            (lacks_leader(*witness_) || std::tie(report->term, report->observed_us) >=
@@ -364,20 +399,18 @@ void add_standings(const Verdict& verdict,
   }
 }
 
-// Adds the worst injected fault, unless it is too mild to explain the state of the cluster.
-void add_injected_fault(const Verdict& verdict, Sentences& sentences) {
-  const auto fault = std::ranges::find_if(verdict.findings, [](const Finding& finding) {
-    return finding.is_injected && finding.cause != CauseCode::quorum_lost;
-  });
-  if (fault == verdict.findings.end()) {
-    return;
-  }
-  const bool is_headline =
-      fault == verdict.findings.begin() && worst_standing(verdict) >= Standing::joining;
+// Adds the injected faults, except those that are too mild to explain the state of the cluster.
+void add_injected_faults(const Verdict& verdict, Sentences& sentences) {
   const Finding* lost_quorum = find_lost_quorum(verdict);
-  if (lost_quorum != nullptr ? lost_quorum->is_injected
-                             : is_headline || fault->severity == Severity::critical) {
-    sentences.push_back(fault->explanation);
+  for (const Finding& fault : verdict.findings) {
+    const bool is_headline =
+        &fault == &verdict.findings.front() && worst_standing(verdict) >= Standing::joining;
+    const bool explains_state = lost_quorum != nullptr
+                                    ? lost_quorum->is_injected
+                                    : is_headline || fault.severity == Severity::critical;
+    if (fault.is_injected && fault.cause != CauseCode::quorum_lost && explains_state) {
+      sentences.push_back(fault.explanation);
+    }
   }
 }
 
@@ -397,7 +430,7 @@ Sentences explain_leadership(const Verdict& verdict, const Testimony& testimony)
     sentences.emplace_back(all_work ? "All is well." : "Writes are available.");
   }
   sentences.insert(sentences.begin() + 1, verdict.leader + " is the leader.");
-  add_injected_fault(verdict, sentences);
+  add_injected_faults(verdict, sentences);
   NameSet cut_off;
   for (const auto& [id, standing] : verdict.members) {
     const MemberReport* report = testimony.find(id);
@@ -421,12 +454,39 @@ bool can_elect(const Verdict& verdict) {
 }
 
 bool is_ordinary_election(const Verdict& verdict, const Testimony& testimony) {
-  return verdict.writes == Writes::unavailable && verdict.leader.empty() &&
-         testimony.is_electing() && can_elect(verdict);
+  const bool is_electing = verdict.needs_delayed_voter ? !testimony.has_waited_in_vain(verdict)
+                                                       : testimony.is_electing();
+  return verdict.writes == Writes::unavailable && verdict.leader.empty() && is_electing &&
+         can_elect(verdict);
+}
+
+// With a delayed voter in every majority, leaders and contacts come and go several times a second.
+// The headline therefore says only what holds throughout.
+Sentences explain_delayed_quorum(const Verdict& verdict, const Testimony& testimony) {
+  Sentences sentences;
+  add_standings(verdict, sentences, Standing::leaderless);
+  if (verdict.writes == Writes::unavailable && !is_ordinary_election(verdict, testimony)) {
+    sentences.insert(sentences.begin(), writes_unavailable);
+  } else {
+    sentences.insert(sentences.begin() + 1, "Writes are slow or fail.");
+  }
+  if (verdict.writes == Writes::available) {
+    sentences.push_back(verdict.leader + " is the leader.");
+    sentences.push_back(describe_tolerance(verdict, testimony));
+  }
+  for (const Finding& finding : verdict.findings) {
+    if (finding.cause == CauseCode::slow_link || finding.cause == CauseCode::network_partition) {
+      sentences.push_back(finding.explanation);
+    }
+  }
+  return sentences;
 }
 
 // Returns the sentences of the verdict, the most important first. There are at least two.
 Sentences explain_verdict(const Verdict& verdict, const Testimony& testimony) {
+  if (verdict.needs_delayed_voter && verdict.writes != Writes::rejected) {
+    return explain_delayed_quorum(verdict, testimony);
+  }
   if (verdict.writes == Writes::available || verdict.writes == Writes::rejected) {
     return explain_leadership(verdict, testimony);
   }
@@ -437,7 +497,7 @@ Sentences explain_verdict(const Verdict& verdict, const Testimony& testimony) {
     }
     sentences.push_back(lost_quorum->explanation);
     add_standings(verdict, sentences, Standing::leaderless);
-    add_injected_fault(verdict, sentences);
+    add_injected_faults(verdict, sentences);
     sentences.push_back(lost_quorum->advice);
     return sentences;
   }
@@ -461,7 +521,7 @@ Sentences explain_verdict(const Verdict& verdict, const Testimony& testimony) {
     }
     sentences.emplace_back(writes_unknown);
   }
-  add_injected_fault(verdict, sentences);
+  add_injected_faults(verdict, sentences);
   return sentences;
 }
 

@@ -75,6 +75,9 @@ struct Verdict {
   Standings members{};
   NameSet voters{};  // Empty if they are unknown.
   bool rests_on_reports = true;
+  // True if every majority includes a voter that is delayed or otherwise absent, and one is
+  // delayed.
+  bool needs_delayed_voter = false;
   std::vector<std::string> headline{};  // Two sentences.
   std::string details{};                // Further sentences; may be empty.
   std::vector<Finding> findings{};      // Worst first.

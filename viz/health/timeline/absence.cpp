@@ -72,12 +72,22 @@ bool is_part_of_change(const Absence& absence, const Records& records, const Raf
   });
 }
 
+// A command ends the faults of a member one by one, so a delay can outlast the fault that hid it
+// for a moment. Such a remainder says nothing new.
+bool is_remainder(const Absence& absence, const Moments& moments) {
+  constexpr std::int64_t command_us = 1'000'000;
+  const Moment& before = *moments[moment_index_at(moments, absence.begin.at_us - 1)];
+  return absence.standing == Standing::delayed &&
+         absence.end_us() - absence.begin.at_us < command_us &&
+         standing_at(before, absence.member) <= Standing::cut_off && !before.faults.empty();
+}
+
 }  // namespace
 
 std::vector<Absence> find_absences(const Records& records, const RaftHistory& history) {
   std::vector<Absence> absences = read_absences(records.moments);
   std::erase_if(absences, [&](const Absence& absence) {
-    return is_part_of_change(absence, records, history);
+    return is_part_of_change(absence, records, history) || is_remainder(absence, records.moments);
   });
   for (const Observation* restart : history.restarts()) {
     const std::int64_t at_us = restart->mark.at_us;

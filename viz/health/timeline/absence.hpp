@@ -29,6 +29,7 @@ struct QuorumLoss {
   std::int64_t to_us = never_us;
   std::size_t voter_count = 0;
   diagnosis::Standings missing{};  // At the latest moment at which the most voters were absent.
+  Mark last_absence{};  // The beginning of the absence that completed it; see find_failures().
 };
 
 // Both return their intervals in the order of their beginnings.

@@ -214,9 +214,10 @@ void describe_present(Health& health,
     health.title.push_back({plain(sentence)});
   }
   const Leadership* leadership = history.leadership_at(never_us);
-  // These words have no subject, and the headline names the leader only while it takes writes.
+  // These words have no subject, and the headline names the leader only while it takes writes
+  // promptly.
   if (leadership != nullptr && leadership->leader == verdict.leader &&
-      verdict.writes != diagnosis::Writes::unavailable) {
+      verdict.writes != diagnosis::Writes::unavailable && !verdict.needs_delayed_voter) {
     health.details = render_tenure(*leadership, health.at_us);
   }
   if (!verdict.details.empty()) {
@@ -251,23 +252,60 @@ void describe_recording(Timeline& timeline) {
   }
 }
 
+// ---- The part of the records that is read ----
+
+// Returns the timeline of the records from `from_us` on, without the present or any member states.
+Timeline read_past(const Records& all,
+                   const RaftHistory& history,
+                   std::int64_t from_us,
+                   std::int64_t now_us) {
+  const auto first = static_cast<std::ptrdiff_t>(moment_index_at(all.moments, from_us));
+  Timeline timeline{.members = {},
+                    .now = {.at_us = now_us},
+                    .findings = all.findings,
+                    .moments = {all.moments.begin() + first, all.moments.end()}};
+  const Records records{.observations = all.observations,
+                        .moments = timeline.moments,
+                        .injections = all.injections,
+                        .findings = all.findings,
+                        .election_timeout_us = all.election_timeout_us,
+                        .complete_from_us = all.complete_from_us,
+                        .is_live = all.is_live,
+                        .read_from_us = from_us};
+  const std::vector<Failure> failures = find_failures(records, history);
+  timeline.leaders = list_leaders(failures, history, now_us);
+  timeline.incidents = list_incidents(failures, records, history);
+  timeline.healthy_periods = list_healthy_periods(timeline);
+  return timeline;
+}
+
+// Returns true if the newest `count` incidents began after the first election that was read. The
+// earlier ones may lack their beginning.
+bool is_complete(const Timeline& timeline, std::size_t count, std::int64_t from_us) {
+  return count == 0 ||
+         (timeline.incidents.size() >= count && timeline.incidents[count - 1].from_us > from_us);
+}
+
 }  // namespace
 
 Timeline build_timeline(const Records& records,
                         const diagnosis::Verdict& verdict,
-                        std::int64_t now_us) {
-  const RaftHistory history(records.observations);
-  const std::vector<Failure> failures = find_failures(records, history);
-  Timeline timeline{.members = list_members(history, verdict),
-                    .now = {.at_us = now_us},
-                    .findings = records.findings,
-                    .leaders = list_leaders(failures, history, now_us),
-                    .incidents = list_incidents(failures, records, history),
-                    .moments = records.moments};
-  for (Incident& incident : timeline.incidents) {
-    complete(incident, timeline.members, records, history);
+                        std::int64_t now_us,
+                        std::size_t count) {
+  // An incident can have several elections, so the part that is read grows until it is enough.
+  constexpr std::size_t spare_elections = 4;
+  count = std::min(count, incidents_max);
+  std::size_t elections = count + spare_elections;
+  std::int64_t from_us = records.observations.election_us(elections);
+  RaftHistory history(records.observations, from_us);
+  Timeline timeline = read_past(records, history, from_us, now_us);
+  while (from_us != 0 && !is_complete(timeline, count, from_us)) {
+    elections *= 2;
+    from_us = records.observations.election_us(elections);
+    history = RaftHistory(records.observations, from_us);
+    timeline = read_past(records, history, from_us, now_us);
   }
-  timeline.healthy_periods = list_healthy_periods(timeline);
+  timeline.members = list_members(history, verdict);
   timeline.now.states = states_at(timeline.members, history, verdict.members, never_us);
   if (verdict.rests_on_reports) {
     timeline.now.election_timeout_us = records.election_timeout_us;
@@ -277,11 +315,13 @@ Timeline build_timeline(const Records& records,
   } else {
     describe_recording(timeline);
   }
-  const auto violation =
-      std::ranges::find(timeline.incidents, "invariant-violated", &Incident::kind);
-  if (violation != timeline.incidents.end()) {
+  if (const std::optional<Observation>& violation = records.observations.last_violation()) {
     timeline.now.level = Level::bad;
-    timeline.now.title.front() = violation->title;
+    timeline.now.title.front() = render_violation(*violation).title;
+  }
+  timeline.keep_newest(count);
+  for (Incident& incident : timeline.incidents) {
+    complete(incident, timeline.members, records, history);
   }
   return timeline;
 }

@@ -23,7 +23,7 @@ const Observation* find_impairment(const Records& records,
                                    Impaired::Kind kind,
                                    std::int64_t at_us) {
   for (const Observation& each :
-       records.observations.between(0, at_us) | boost::adaptors::reversed) {
+       records.observations.landmarks_until(at_us) | boost::adaptors::reversed) {
     if (each.member != member) {
       continue;
     }
@@ -39,15 +39,6 @@ const Observation* find_impairment(const Records& records,
 }
 
 // Each of the following functions returns a cause if the records state it.
-
-std::optional<Cause> injected_fault(const Failure& failure, const Records&) {
-  if (failure.injection == nullptr) {
-    return std::nullopt;
-  }
-  return make_cause(cause_of_fault(failure.injection->kind),
-                    "Injected fault: {}.",
-                    link(failure.injection->description, failure.injection->begin));
-}
 
 std::optional<Cause> leader_impairment(const Failure& failure, const Records& records) {
   if (failure.failovers.empty()) {
@@ -124,7 +115,7 @@ std::optional<Cause> stalled_process(const Failure& failure, const Records& reco
   const std::int64_t at_us = failure.begin().at_us;
   for (const std::string& member : failure.suspects()) {
     for (const Observation& each :
-         records.observations.between(0, at_us + records.election_timeout_us) |
+         records.observations.landmarks_until(at_us + records.election_timeout_us) |
              boost::adaptors::reversed) {
       const auto* stall = std::get_if<Stalled>(&each.body);
       if (stall != nullptr && each.member == member &&
@@ -194,11 +185,92 @@ std::optional<Cause> refused_connection(const Failure& failure, const Records& r
   return std::nullopt;
 }
 
+// ---- Injected faults ----
+
+// A description can contain commas, so semicolons separate the faults.
+Text render_faults(std::string_view introduction, const Injections& faults) {
+  constexpr std::size_t listed_max = 20;
+  Text text = format_text(introduction);
+  for (std::size_t i = 0; i < std::min(faults.size(), listed_max); ++i) {
+    add_sentence(text,
+                 format_text(i + 1 < faults.size() ? "{};" : "{}.",
+                             {link(faults[i]->description, faults[i]->begin)}));
+  }
+  if (faults.size() > listed_max) {
+    add_sentence(text,
+                 format_text("and {} more.", {plain(format_count(faults.size() - listed_max))}));
+  }
+  return text;
+}
+
+Text render_active_faults(const Injections& faults) {
+  return render_faults(
+      faults.size() > 1 ? "Injected faults at that time:" : "Injected fault at that time:", faults);
+}
+
+// Returns the cause that the faults of `failure` share, or else what happened to the members.
+CauseCode shared_cause(const Failure& failure) {
+  const CauseCode first = cause_of_fault(failure.faults.front()->kind);
+  if (std::ranges::all_of(failure.faults, [&](const Injection* fault) {
+        return cause_of_fault(fault->kind) == first;
+      })) {
+    return first;
+  }
+  if (failure.quorum_loss) {
+    const diagnosis::Standings& missing = failure.quorum_loss->missing;
+    const Standing standing = missing.begin()->second;
+    const bool is_uniform =
+        std::ranges::all_of(missing, [&](const auto& each) { return each.second == standing; });
+    const CauseCode cause = is_uniform ? cause_of_standing(standing) : CauseCode::unknown;
+    return cause != CauseCode::unknown ? cause : CauseCode::quorum_lost;
+  }
+  if (failure.injection != nullptr) {
+    return cause_of_fault(failure.injection->kind);
+  }
+  return failure.absences.empty() ? CauseCode::unknown
+                                  : cause_of_standing(failure.absences.front().standing);
+}
+
+// Only an injected fault cuts a member off, and the members measure a fault like a real problem.
+bool repeats_faults(const Cause& observed, const Failure& failure) {
+  return (!failure.absences.empty() && failure.absences.front().standing == Standing::cut_off) ||
+         (is_measurable(observed.code) &&
+          std::ranges::any_of(failure.faults, [&](const Injection* fault) {
+            return cause_of_fault(fault->kind) == observed.code;
+          }));
+}
+
 }  // namespace
 
 Cause find_cause(const Failure& failure, const Records& records) {
-  constexpr std::array lookups = {injected_fault,
-                                  leader_impairment,
+  const Injections& faults = failure.faults;
+  Cause observed = failure.injection == nullptr ? find_observed_cause(failure, records) : Cause{};
+  if (faults.empty()) {
+    return observed;
+  }
+  if (failure.injection != nullptr || repeats_faults(observed, failure)) {
+    return {shared_cause(failure),
+            faults.size() > 1 ? render_active_faults(faults)
+                              : render_faults("Injected fault:", faults)};
+  }
+  const bool is_unexplained = observed.explanation.empty() && observed.code != CauseCode::planned;
+  const bool may_have_contributed =
+      failure.has_outage() && !std::ranges::all_of(faults, [&](const Injection* fault) {
+        return fault->is_mild(records.election_timeout_us);
+      });
+  if (is_unexplained || may_have_contributed) {
+    add_sentence(observed.explanation, render_active_faults(faults));
+  }
+  return observed;
+}
+
+bool is_measurable(CauseCode cause) {
+  return cause == CauseCode::network_partition || cause == CauseCode::slow_link ||
+         cause == CauseCode::lossy_link || cause == CauseCode::slow_disk;
+}
+
+Cause find_observed_cause(const Failure& failure, const Records& records) {
+  constexpr std::array lookups = {leader_impairment,
                                   announced_exit,
                                   planned_handover,
                                   stalled_process,

@@ -1,5 +1,7 @@
 #include "viz/health/timeline/failure.hpp"
 
+#include "viz/health/timeline/cause.hpp"
+
 #include <algorithm>
 #include <array>
 #include <set>
@@ -22,7 +24,7 @@ constexpr auto fault_kinds = std::to_array<FaultKind>({
     {"pause", CauseCode::process_paused, Standing::paused},
     {"partition", CauseCode::network_partition, Standing::cut_off},
     {"isolate", CauseCode::network_partition, Standing::cut_off},
-    {"delay", CauseCode::slow_link},
+    {"delay", CauseCode::slow_link, Standing::delayed},
     {"loss", CauseCode::lossy_link},
     {"disk-slow", CauseCode::slow_disk},
 });
@@ -52,7 +54,9 @@ class Grouping {
   Grouping(const Records& records, const RaftHistory& history)
       : records_(records), history_(history) {
     for (const Injection& injection : records.injections) {
-      failures_.push_back({.injection = &injection});
+      if (injection.overlaps(records.read_from_us, never_us)) {
+        failures_.push_back({.injection = &injection});
+      }
     }
   }
 
@@ -71,18 +75,19 @@ class Grouping {
   // A loss of quorum belongs to the last of the absences that were ongoing when it began.
   void add(const QuorumLoss& loss) {
     Failure* owner = nullptr;
-    std::int64_t latest_us = 0;
+    Mark latest;
     for (Failure& failure : failures_) {
       for (const Absence& absence : failure.absences) {
-        if (absence.begin.at_us <= loss.from_us && absence.begin.at_us >= latest_us &&
+        if (absence.begin.at_us <= loss.from_us && absence.begin.at_us >= latest.at_us &&
             absence.end_us() > loss.from_us) {
           owner = &failure;
-          latest_us = absence.begin.at_us;
+          latest = absence.begin;
         }
       }
     }
     if (owner != nullptr && !owner->quorum_loss) {
       owner->quorum_loss = loss;
+      owner->quorum_loss->last_absence = latest;
     } else if (owner != nullptr) {
       owner->quorum_loss->to_us = loss.to_us;
     }
@@ -99,27 +104,28 @@ class Grouping {
         (failover.after == nullptr && leadership.end == nullptr && absence == nullptr)) {
       return;
     }
-    date(failover, absence);
     const bool left_first = absence != nullptr && absence->begin.at_us <= handover_us(failover);
-    if (Failure* lost_quorum = left_first ? nullptr : find_quorum_loss(failover)) {
+    Failure* lost_quorum = left_first ? nullptr : find_quorum_loss(failover);
+    date(failover, absence, lost_quorum != nullptr ? &*lost_quorum->quorum_loss : nullptr);
+    if (lost_quorum != nullptr) {
       failure = lost_quorum;
-    }
-    if (failure == nullptr) {
-      failure = find_disk_fault(failover);
     }
     (failure != nullptr ? *failure : failures_.emplace_back()).failovers.push_back(failover);
   }
 
-  // A delay, a loss or a kernel fault gives no member a standing, but the members measure it.
   std::vector<Failure> finish() && {
     for (Failure& failure : failures_) {
-      if (Failure* injected = failure.injection == nullptr ? find_link_fault(failure) : nullptr) {
+      if (Failure* injected = failure.injection == nullptr ? find_only_fault(failure) : nullptr) {
         merge(*injected, std::exchange(failure, {}));
       }
     }
     std::erase_if(failures_, [](const Failure& failure) {
       return failure.injection == nullptr && failure.absences.empty() && failure.failovers.empty();
     });
+    separate_late_outages();
+    for (Failure& failure : failures_) {
+      failure.faults = list_faults(failure);
+    }
     std::ranges::stable_sort(failures_, {}, [](const Failure& each) { return each.begin().at_us; });
     return std::move(failures_);
   }
@@ -131,16 +137,41 @@ class Grouping {
     return found == failures_.rend() ? nullptr : &*found;
   }
 
-  // A moment is never earlier than the event of the fault that it reflects. A member can also be
-  // cut off by the faults of its peers.
+  // Returns the one failure that `matches`, or null if there are none or several.
+  template <class Predicate>
+  Failure* find_only(Predicate matches) {
+    return std::ranges::count_if(failures_, matches) == 1 ? find_newest(matches) : nullptr;
+  }
+
+  // Returns the faults that can affect the members and were active from `from_us` to `to_us`.
+  Injections faults_between(std::int64_t from_us, std::int64_t to_us) const {
+    Injections faults;
+    for (const Injection& injection : records_.injections) {
+      if (injection.overlaps(from_us, to_us) && injection.affects_members()) {
+        faults.push_back(&injection);
+      }
+    }
+    return faults;
+  }
+
+  Injections faults_at(std::int64_t at_us) const { return faults_between(at_us, at_us); }
+
+  // Returns the group of the only active fault that gives the member its standing. A moment is
+  // never earlier than the event of the fault that it reflects. A member can also be cut off by the
+  // fault of a peer.
   Failure* find_injection(const Absence& absence) {
-    return find_newest([&](const Failure& failure) {
+    const auto gives_standing = [&](const Failure& failure) {
       const Injection* injection = failure.injection;
-      return injection != nullptr && injection->begin.at_us <= absence.begin.at_us &&
-             absence.begin.at_us <= end_of(*injection) &&
+      return injection != nullptr &&
+             injection->overlaps(absence.begin.at_us, absence.begin.at_us) &&
              find_fault_kind(injection->kind).standing == absence.standing &&
-             (injection->members.contains(absence.member) || absence.standing == Standing::cut_off);
+             !injection->is_mild(records_.election_timeout_us);
+    };
+    Failure* own = find_only([&](const Failure& failure) {
+      return gives_standing(failure) && failure.injection->members.contains(absence.member);
     });
+    return own == nullptr && absence.standing == Standing::cut_off ? find_only(gives_standing)
+                                                                   : own;
   }
 
   // After a fault has ended, the other members need a moment to reach its target again.
@@ -155,11 +186,14 @@ class Grouping {
     });
   }
 
+  // Absences are separate if a fault was injected between their beginnings.
   Failure* find_simultaneous(const Absence& absence) {
+    const std::int64_t at_us = absence.begin.at_us;
     return find_newest([&](const Failure& failure) {
-      return failure.injection == nullptr &&
-             absence.begin.at_us - failure.begin().at_us <= records_.reaction_us() &&
-             (absence.begin.at_us <= failure.end_us() || absence.standing == Standing::starting);
+      const std::int64_t from_us = failure.begin().at_us;
+      return failure.injection == nullptr && at_us - from_us <= records_.reaction_us() &&
+             (at_us <= failure.end_us() || absence.standing == Standing::starting) &&
+             faults_between(from_us, at_us) == faults_at(from_us);
     });
   }
 
@@ -200,8 +234,12 @@ class Grouping {
     const MemberState state = history_.role_at(absence.member, absence.begin.at_us);
     const bool is_timely = absence.begin.at_us <= failover.end_us() + records_.reaction_us() ||
                            (state.role == Role::leader && state.term == failover.before->term);
-    return fits && failure.injection == nullptr &&
-           failure.absences.front().standing == absence.standing && is_timely;
+    // A leader is called delayed only once it has lost its role. Other faults show at once.
+    const bool was_in_effect =
+        failure.injection == nullptr ||
+        (absence.standing == Standing::delayed && failure.injection->begin.at_us <= handover);
+    return fits && was_in_effect && failure.absences.front().standing == absence.standing &&
+           is_timely;
   }
 
   std::pair<Failure*, const Absence*> find_leader_absence(const Failover& failover) {
@@ -225,20 +263,6 @@ class Grouping {
     });
   }
 
-  Failure* find_disk_fault(const Failover& failover) {
-    const RoleChanged* step_down = role_change_in(failover.before->end);
-    if (step_down == nullptr || step_down->reason != RoleChanged::Reason::disk_stalled) {
-      return nullptr;
-    }
-    return find_newest([&](const Failure& failure) {
-      const Injection* injection = failure.injection;
-      return injection != nullptr && cause_of_fault(injection->kind) == CauseCode::slow_disk &&
-             injection->members.contains(failover.before->leader) &&
-             injection->begin.at_us <= handover_us(failover) &&
-             handover_us(failover) <= end_of(*injection);
-    });
-  }
-
   // Returns the beginning of the verdicts that writes were unavailable, if they held at `at_us`.
   std::optional<Mark> unavailable_since(std::int64_t at_us) const {
     const Moments& moments = records_.moments;
@@ -251,8 +275,22 @@ class Grouping {
     return since;
   }
 
-  // Sets `begin` and `is_outage`.
-  void date(Failover& failover, const Absence* absence) const {
+  // Returns the mark of the last heartbeat that set the timer of `candidacy`. The leader still
+  // worked then, so a fault that followed before the next heartbeat was due is the better mark.
+  Mark last_contact(const Observation& candidacy, std::int64_t handover_us) const {
+    const std::int64_t set_us = role_change_in(&candidacy)->timer_set_us;
+    const std::int64_t due_us = std::min(set_us + records_.election_timeout_us / 2, handover_us);
+    Mark next_fault{never_us};
+    for (const Injection* fault : faults_between(set_us, due_us)) {
+      if (fault->begin.at_us > set_us) {
+        keep_earlier(next_fault, fault->begin);
+      }
+    }
+    return {next_fault.at_us != never_us ? next_fault.at_us : set_us, candidacy.mark.evidence};
+  }
+
+  // Sets `begin` and `is_outage`. `absence` is the old leader's, and either pointer may be null.
+  void date(Failover& failover, const Absence* absence, const QuorumLoss* loss) const {
     const Leadership& before = *failover.before;
     const std::int64_t handover = handover_us(failover);
     Mark& begin = failover.begin;
@@ -271,16 +309,22 @@ class Grouping {
       keep_earlier(begin, *since);
     }
     // A follower's timer is set by the last heartbeat, which can be well before a known failure.
-    const bool is_witnessed = absence != nullptr && absence->standing <= Standing::cut_off &&
-                              absence->begin.at_us <= handover;
+    bool is_witnessed = absence != nullptr && absence->standing <= Standing::cut_off &&
+                        absence->begin.at_us <= handover;
+    // A leader notices only after a timeout that an injected fault has taken its quorum.
+    if (loss != nullptr && loss->last_absence.at_us <= handover &&
+        loss->last_absence.at_us >= handover - records_.reaction_us() &&
+        !faults_at(loss->last_absence.at_us).empty()) {
+      keep_earlier(begin, loss->last_absence);
+      is_witnessed = true;
+    }
     // A term whose candidates are unknown may have had a leader.
     std::set<std::uint64_t> terms;
     if (failover.after != nullptr) {
       for (const Observation* candidacy : failover.after->candidacies) {
         terms.insert(candidacy->term);
-        const std::int64_t set_us = role_change_in(candidacy)->timer_set_us;
-        if (set_us != 0 && !is_witnessed) {
-          keep_earlier(begin, {set_us, candidacy->mark.evidence});
+        if (role_change_in(candidacy)->timer_set_us != 0 && !is_witnessed) {
+          keep_earlier(begin, last_contact(*candidacy, handover));
         }
       }
     }
@@ -294,32 +338,54 @@ class Grouping {
                                                 : unavailable_since(never_us).has_value());
   }
 
-  Failure* find_link_fault(const Failure& effects) {
-    const bool has_exit = std::ranges::any_of(effects.absences, [](const Absence& absence) {
-      return absence.standing != Standing::unreachable && absence.standing != Standing::delayed;
-    });
-    const diagnosis::Finding* finding =
-        find_finding(records_,
-                     effects,
-                     {CauseCode::slow_link, CauseCode::lossy_link, CauseCode::network_partition});
-    if (has_exit || finding == nullptr) {
+  Injections list_faults(const Failure& failure) const {
+    if (failure.injection != nullptr && !failure.has_outage()) {
+      return {failure.injection};
+    }
+    const std::int64_t begin_us =
+        failure.failovers.empty() ? failure.begin().at_us : failure.failovers.front().begin.at_us;
+    const std::int64_t loss_us =
+        failure.quorum_loss ? failure.quorum_loss->last_absence.at_us : begin_us;
+    Injections faults;
+    for (const Injection& injection : records_.injections) {
+      const bool was_active =
+          injection.overlaps(begin_us, begin_us) || injection.overlaps(loss_us, loss_us);
+      if (&injection == failure.injection || (was_active && injection.affects_members())) {
+        faults.push_back(&injection);
+      }
+    }
+    return faults;
+  }
+
+  // A loss, a slow disk or a kernel fault gives no member a standing. Returns the group of such a
+  // fault if no other one was active, and the members have measured it as the cause of `effects`.
+  Failure* find_only_fault(const Failure& effects) {
+    const Injections faults = list_faults(effects);
+    if (faults.size() != 1 || !is_measurable(cause_of_fault(faults.front()->kind)) ||
+        find_observed_cause(effects, records_).code != cause_of_fault(faults.front()->kind)) {
       return nullptr;
     }
-    const std::int64_t at_us = effects.begin().at_us;
-    return find_newest([&](const Failure& failure) {
-      return failure.injection != nullptr &&
-             cause_of_fault(failure.injection->kind) == finding->cause &&
-             failure.injection->begin.at_us <= at_us + records_.election_timeout_us &&
-             at_us <= end_of(*failure.injection);
-    });
+    return find_newest([&](const Failure& failure) { return failure.injection == faults.front(); });
+  }
+
+  // An incident is dated by its fault, so an outage that came long after it is one of its own.
+  void separate_late_outages() {
+    std::vector<Failure> faults;
+    for (Failure& failure : failures_) {
+      if (failure.injection == nullptr || !failure.has_outage()) {
+        continue;
+      }
+      const Injection* injection = std::exchange(failure.injection, nullptr);
+      if (failure.begin().at_us - injection->begin.at_us > 2 * records_.reaction_us()) {
+        faults.push_back({.injection = injection});
+      } else {
+        failure.injection = injection;
+      }
+    }
+    failures_.append_range(faults);
   }
 
   static void merge(Failure& into, Failure from) {
-    // The last heartbeat before the fault did not begin the outage.
-    for (Failover& failover : from.failovers) {
-      failover.begin.at_us =
-          std::max(failover.begin.at_us, std::min(into.injection->begin.at_us, failover.end_us()));
-    }
     into.absences.insert(into.absences.end(), from.absences.begin(), from.absences.end());
     into.failovers.insert(into.failovers.end(), from.failovers.begin(), from.failovers.end());
     std::ranges::stable_sort(into.absences, {}, [](const auto& each) { return each.begin.at_us; });
@@ -359,6 +425,10 @@ std::int64_t Failure::end_us() const {
     last_us = std::max(last_us, failover.end_us());
   }
   return last_us;
+}
+
+bool Failure::has_outage() const {
+  return quorum_loss || std::ranges::contains(failovers, false, &Failover::is_transfer);
 }
 
 std::vector<std::string> Failure::members() const {
@@ -421,5 +491,10 @@ bool occurred_between(const diagnosis::Finding& finding, std::int64_t from_us, s
 }
 
 CauseCode cause_of_fault(const std::string& kind) { return find_fault_kind(kind).cause; }
+
+CauseCode cause_of_standing(Standing standing) {
+  const auto found = std::ranges::find(fault_kinds, standing, &FaultKind::standing);
+  return found == fault_kinds.end() ? CauseCode::unknown : found->cause;
+}
 
 }  // namespace graftd::viz::timeline

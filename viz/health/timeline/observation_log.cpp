@@ -9,6 +9,11 @@ namespace {
 
 std::int64_t time_of(const Observation& observation) { return observation.mark.at_us; }
 
+template <class... Kinds>
+bool is_one_of(const Observation& observation) {
+  return (std::holds_alternative<Kinds>(observation.body) || ...);
+}
+
 }  // namespace
 
 void ObservationLog::add(Observation observation) {
@@ -16,8 +21,30 @@ void ObservationLog::add(Observation observation) {
   if (const auto* following = std::get_if<Following>(&observation.body)) {
     add_shutdowns(observation, *following);
   }
-  if (observation.member.empty() || !absorb(observation)) {
+  if (is_one_of<InvariantViolated>(observation)) {
+    last_violation_ = observation;
+  }
+  if (observation.member.empty()) {
     insert(std::move(observation));
+  } else if (!absorb(observation)) {
+    add_landmark(observation);
+    insert(std::move(observation));
+  }
+}
+
+void ObservationLog::add_landmark(const Observation& observation) {
+  bool is_landmark = is_one_of<Started, Stalled, Impaired, MembershipChanged>(observation);
+  if (is_one_of<Started, RoleChanged, Following>(observation)) {
+    std::optional<Observation>& last_role = testimonies_.at(observation.member).last_role;
+    is_landmark = is_landmark || !last_role;
+    last_role = observation;
+  }
+  if (is_landmark) {
+    const auto later = std::ranges::upper_bound(landmarks_, time_of(observation), {}, time_of);
+    landmarks_.insert(later, observation);
+  }
+  if (landmarks_.size() > landmarks_max) {
+    landmarks_.pop_front();
   }
 }
 
@@ -134,6 +161,36 @@ void ObservationLog::add_late_event(const std::string& gap) {
 ObservationLog::Range ObservationLog::between(std::int64_t from_us, std::int64_t to_us) const {
   const auto first = std::ranges::lower_bound(observations_, from_us, {}, time_of);
   return {first, std::ranges::upper_bound(first, observations_.end(), to_us, {}, time_of)};
+}
+
+ObservationLog::Range ObservationLog::landmarks_until(std::int64_t to_us) const {
+  return {landmarks_.begin(), std::ranges::upper_bound(landmarks_, to_us, {}, time_of)};
+}
+
+std::vector<const Observation*> ObservationLog::context_before(std::int64_t at_us) const {
+  std::vector<const Observation*> context;
+  for (const Observation& landmark : landmarks_until(at_us - 1)) {
+    context.push_back(&landmark);
+  }
+  for (const auto& [member, testimony] : testimonies_) {
+    if (const auto& role = testimony.last_role; role && time_of(*role) < at_us) {
+      const auto later = std::ranges::upper_bound(
+          context, time_of(*role), {}, [](const Observation* each) { return time_of(*each); });
+      context.insert(later, &*role);
+    }
+  }
+  return context;
+}
+
+std::int64_t ObservationLog::election_us(std::size_t count) const {
+  std::size_t found = 0;
+  for (auto each = observations_.rbegin(); each != observations_.rend(); ++each) {
+    const auto* change = std::get_if<RoleChanged>(&each->body);
+    if (change != nullptr && change->role == Role::leader && ++found == count) {
+      return time_of(*each);
+    }
+  }
+  return 0;
 }
 
 std::int64_t ObservationLog::last_commit_us(const std::string& cluster_id,

@@ -8,8 +8,10 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 namespace graftd::viz::timeline {
 
@@ -29,6 +31,20 @@ class ObservationLog {
 
   // Returns the observations from `from_us` to `to_us`, inclusive.
   Range between(std::int64_t from_us, std::int64_t to_us) const;
+
+  // Returns the observations up to `to_us` that stay relevant however many elections follow:
+  // starts, stalls, impairments, changes of membership, and the first one of each member.
+  Range landmarks_until(std::int64_t to_us) const;
+
+  // Returns the landmarks before `at_us`, and the last role of each member that has reported none
+  // since, oldest first. They show the state of the cluster at that time.
+  std::vector<const Observation*> context_before(std::int64_t at_us) const;
+
+  // Returns when the `count`th newest leader reported its election, or 0 if there were fewer.
+  std::int64_t election_us(std::size_t count) const;
+
+  // Returns the newest InvariantViolated, if there was any.
+  const std::optional<Observation>& last_violation() const { return last_violation_; }
 
   // Returns the first observation of `member` in that interval with a body of type `Kind`, or null.
   template <class Kind>
@@ -62,6 +78,7 @@ class ObservationLog {
  private:
   static constexpr std::size_t members_max = 64;
   static constexpr std::size_t terms_max = 1000;
+  static constexpr std::size_t landmarks_max = 1000;
 
   // A member's latest observation.
   struct Testimony {
@@ -72,15 +89,19 @@ class ObservationLog {
     std::pair<Role, std::uint64_t> role{};           // With the term.
     std::pair<std::string, std::uint64_t> leader{};  // With the term.
     std::int64_t timer_set_us = 0;                   // Of its latest election timeout.
+    std::optional<Observation> last_role{};          // A Started, RoleChanged or Following.
   };
 
   Testimony& testimony_of(const Observation& observation);
   bool absorb(Observation& observation);
   void add_commit(const Observation& commit);
   void add_shutdowns(const Observation& report, const Following& following);
+  void add_landmark(const Observation& observation);
   void insert(Observation observation);
 
   std::deque<Observation> observations_;
+  std::deque<Observation> landmarks_;
+  std::optional<Observation> last_violation_;
   std::map<std::string, Testimony> testimonies_;
   std::map<std::pair<std::uint64_t, std::string>, std::int64_t> last_commits_;  // By term, cluster.
   std::int64_t latest_us_ = 0;

@@ -1,5 +1,7 @@
 #include "viz/health/timeline/raft_history.hpp"
 
+#include "viz/health/timeline/records.hpp"
+
 #include <algorithm>
 
 namespace graftd::viz::timeline {
@@ -15,17 +17,33 @@ bool has_member(const MembershipChanged& configuration, const std::string& name)
 
 }  // namespace
 
-RaftHistory::RaftHistory(const ObservationLog& log) {
+RaftHistory::RaftHistory(const ObservationLog& log, std::int64_t from_us) {
   const std::string current = log.current_cluster();
   bool has_current_begun = false;
-  for (const Observation& observation : log.all()) {
+  const auto read = [&](const Observation& observation) {
     if (observation.cluster_id == current) {
       has_current_begun = true;
     } else if (has_current_begun) {
-      continue;
+      return;
     }
     std::visit([&](const auto& body) { apply(observation, body); }, observation.body);
+  };
+  const ObservationLog::Range observations = log.between(from_us, never_us);
+  if (observations.empty()) {
+    return;
   }
+  for (const Observation* observation : log.context_before(observations.front().mark.at_us)) {
+    read(*observation);
+  }
+  // The context has gaps, so it shows only the members, their roles and the configurations.
+  leaderships_.clear();
+  member_changes_.clear();
+  restarts_.clear();
+  for (auto& [id, cluster] : clusters_) {
+    cluster.leadership.reset();
+    cluster.candidacies.clear();
+  }
+  std::ranges::for_each(observations, read);
 }
 
 void RaftHistory::apply(const Observation& observation, const Started& started) {

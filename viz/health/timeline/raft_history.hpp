@@ -41,7 +41,8 @@ struct MemberChange {
 // beside the current one.
 class RaftHistory {
  public:
-  explicit RaftHistory(const ObservationLog& log);
+  // Lists the leaders and changes from `from_us` on, and knows the members from earlier too.
+  RaftHistory(const ObservationLog& log, std::int64_t from_us);
 
   // These return their items oldest first.
   const std::vector<Leadership>& leaderships() const { return leaderships_; }

@@ -24,6 +24,8 @@ struct Records {
   // The moments or faults before this time have been dropped, so its incidents are left out.
   std::int64_t complete_from_us = 0;
   bool is_live = false;  // More input may follow, so what has not ended is in the present tense.
+  // The observations and the faults before this time are not read.
+  std::int64_t read_from_us = 0;
 
   // Returns how long the members may take to notice a failure and to report it: an election timer
   // runs for up to two timeouts, and reports are a second apart.

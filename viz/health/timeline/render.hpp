@@ -23,6 +23,9 @@ void add_membership_incidents(std::vector<Incident>& incidents,
                               const Records& records,
                               const RaftHistory& history);
 
+// Returns the incident about an observation whose body is InvariantViolated.
+Incident render_violation(const Observation& observation);
+
 // Adds each truncation of a log and each installed snapshot to the incident from which its member
 // was recovering, if there is one. Those that remain, lost events and violated invariants become
 // incidents of their own.

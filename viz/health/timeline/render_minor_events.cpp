@@ -37,9 +37,12 @@ void extend(Incident& incident, Step step) {
 
 // Returns the start with which the first leader of a cluster created it, or null.
 const Observation* find_bootstrap(const Leadership& first, const Records& records) {
-  for (const Observation& each : records.observations.between(0, first.begin.at_us)) {
+  const std::int64_t from_us =
+      std::max(records.read_from_us, records.observations.all().front().mark.at_us);
+  for (const Observation& each : records.observations.landmarks_until(first.begin.at_us)) {
     const auto* started = std::get_if<Started>(&each.body);
-    if (started != nullptr && each.cluster_id == first.cluster_id && !started->had_data &&
+    if (started != nullptr && each.mark.at_us >= from_us && each.cluster_id == first.cluster_id &&
+        !started->had_data &&
         (started->has_converted || started->voters == std::vector{each.member})) {
       return &each;
     }
@@ -127,15 +130,6 @@ std::uint64_t count_in(const Observation& observation) {
   return gap != nullptr ? gap->events : 0;
 }
 
-Incident render_violation(const Observation& observation, const InvariantViolated& violation) {
-  Incident incident = make_incident(observation.mark, "invariant-violated", Level::bad);
-  incident.to_us.reset();
-  incident.title = format_text("{}. This must never happen.",
-                               {link(capitalize(violation.message), observation.mark)});
-  incident.steps = {{observation.mark.at_us, Icon::info, "", incident.title}};
-  return incident;
-}
-
 // Returns the latest of `incidents` that affected the member shortly before `observation`, or null.
 Incident* find_recent(std::vector<Incident>& incidents,
                       const Observation& observation,
@@ -195,11 +189,22 @@ void add_membership_incidents(std::vector<Incident>& incidents,
   }
 }
 
+Incident render_violation(const Observation& observation) {
+  const auto& violation = std::get<InvariantViolated>(observation.body);
+  Incident incident = make_incident(observation.mark, "invariant-violated", Level::bad);
+  incident.to_us.reset();
+  incident.title = format_text("{}. This must never happen.",
+                               {link(capitalize(violation.message), observation.mark)});
+  incident.steps = {{observation.mark.at_us, Icon::info, "", incident.title}};
+  return incident;
+}
+
 void add_minor_events(std::vector<Incident>& incidents, const Records& records) {
   std::map<std::string, std::uint64_t> counts;  // By the ID of an incident that is made here.
-  for (const Observation& observation : records.observations.all()) {
-    if (const auto* violation = std::get_if<InvariantViolated>(&observation.body)) {
-      incidents.push_back(render_violation(observation, *violation));
+  for (const Observation& observation :
+       records.observations.between(records.read_from_us, never_us)) {
+    if (std::holds_alternative<InvariantViolated>(observation.body)) {
+      incidents.push_back(render_violation(observation));
     }
     const std::optional<MinorEvent> event =
         describe_minor_event(observation, count_in(observation));

@@ -61,6 +61,9 @@ bool has_returned(const Absence& absence, Standing next, const Failure& failure)
   if (next == Standing::cut_off) {
     return absence.standing == Standing::down || absence.standing == Standing::paused;
   }
+  if (next == Standing::delayed) {
+    return absence.standing <= Standing::cut_off;
+  }
   if (next == Standing::unreachable) {
     return failure.injection != nullptr && absence.standing != Standing::delayed;
   }
@@ -192,7 +195,6 @@ std::vector<Step> render_election_steps(const Leadership& leadership, const Reco
 
 std::vector<Step> render_failure_steps(const Failure& failure, const Records& records) {
   std::vector<Step> steps;
-  add_absence_steps(failure, records, steps);
   // The steps of the members already show a fault that gives them a standing.
   const Injection* injection = failure.injection;
   const bool shows_fault = std::ranges::any_of(failure.absences, [](const Absence& absence) {
@@ -209,6 +211,7 @@ std::vector<Step> render_failure_steps(const Failure& failure, const Records& re
                        format_text("{}.", {link("The fault ended", *injection->end)})});
     }
   }
+  add_absence_steps(failure, records, steps);
   for (const Failover& failover : failure.failovers) {
     add_failover_steps(failover, records, steps);
   }

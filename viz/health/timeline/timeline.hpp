@@ -10,6 +10,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -31,7 +32,8 @@
 //      leader, and find_cause() (cause.hpp) looks up why each group happened.
 //   3. The functions of render.hpp write the titles and steps.
 //
-// A cause is an injected fault or something that a member observed. Otherwise none is given.
+// A cause is an injected fault or something that a member observed. Otherwise none is given. The
+// timeline never chooses among injected faults: an outage lists all that were active when it began.
 //
 // Times are in microseconds, and points in time count from the Unix epoch. The module has no clock,
 // I/O or locking, and no class is thread-safe. It does not check Raft's invariants, but reports the
@@ -65,6 +67,9 @@ struct ActiveFault {
   bool operator==(const ActiveFault&) const = default;
 };
 
+// The kind of the faults that change only what the members answer to their clients.
+inline constexpr std::string_view client_fault_kind = "clients";
+
 // One injected fault, from its start to its end. It can affect many links, as a split does.
 struct Injection {
   std::string id;
@@ -73,6 +78,20 @@ struct Injection {
   diagnosis::NameSet members;  // Empty for a fault in the kernel.
   Mark begin;
   std::optional<Mark> end{};
+  std::int64_t delay_us = 0;  // The longest delay that it adds to a message; 0 if none or unknown.
+
+  // Returns false for a fault toward clients, which can cause no outage, election or warning.
+  bool affects_members() const { return kind != client_fault_kind; }
+
+  // Returns true if the fault is a delay whose round trip takes less than half an election timeout.
+  bool is_mild(std::int64_t election_timeout_us) const {
+    return kind == "delay" && delay_us > 0 && delay_us < election_timeout_us / 4;
+  }
+
+  // Returns true if the fault was active at any time from `from_us` to `to_us`.
+  bool overlaps(std::int64_t from_us, std::int64_t to_us) const {
+    return begin.at_us <= to_us && (!end || end->at_us >= from_us);
+  }
 };
 
 // The verdict on the cluster from `mark` until the next moment.
@@ -176,7 +195,8 @@ struct Timeline {
   std::vector<HealthyPeriod> healthy_periods{};  // Newest first.
   Moments moments{};
 
-  // Drops all but the newest `count` incidents and, if any was dropped, the moments before those.
+  // Drops all but the newest `count` incidents and, if any was dropped, the moments and leaders
+  // from before those, and the healthy periods from before the first leader that remains.
   void keep_newest(std::size_t count);
 };
 

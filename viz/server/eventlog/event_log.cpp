@@ -1,7 +1,6 @@
 #include "viz/server/eventlog/event_log.hpp"
 
 #include "core/text/json_writer.hpp"
-#include "viz/health/timeline/build.hpp"
 #include "viz/server/eventlog/health_json.hpp"
 #include "viz/server/eventlog/synthetic_events.hpp"
 
@@ -108,6 +107,7 @@ void EventLog::finish_replay() {
   checker_.finish();
   emit_findings(last_arrival_us_);
   replay_finished_ = true;
+  summary_ = timeline(last_arrival_us_).now;
 }
 
 void EventLog::emit_findings(std::int64_t now_us) {
@@ -149,7 +149,7 @@ void EventLog::append(ingest::StoredEvent event) {
   journal_.append(text, event.type, event.arrived_us);
 }
 
-timeline::Timeline EventLog::timeline(std::int64_t now_us) const {
+timeline::Timeline EventLog::timeline(std::int64_t now_us, std::size_t count) const {
   const std::optional<std::int64_t> live_us =
       replay_finished_ ? std::nullopt : std::optional(now_us);
   const std::vector<diagnosis::Finding> findings = health_.findings(live_us);
@@ -162,15 +162,22 @@ timeline::Timeline EventLog::timeline(std::int64_t now_us) const {
     end_us =
         std::max(end_us, now_us + (verdict.rests_on_reports ? 0 : view_.median_clock_offset_us()));
   }
-  return timeline::build_timeline({.observations = observations_,
-                                   .moments = moments,
-                                   .injections = health_.faults().injections(),
-                                   .findings = findings,
-                                   .election_timeout_us = health_.election_timeout_us(),
-                                   .complete_from_us = health_.complete_from_us(),
-                                   .is_live = !replay_finished_},
-                                  verdict,
-                                  end_us);
+  timeline::Timeline result =
+      timeline::build_timeline({.observations = observations_,
+                                .moments = moments,
+                                .injections = health_.faults().injections(),
+                                .findings = findings,
+                                .election_timeout_us = health_.election_timeout_us(),
+                                .complete_from_us = health_.complete_from_us(),
+                                .is_live = !replay_finished_},
+                               verdict,
+                               end_us,
+                               count);
+  if (summary_ && count < timeline::incidents_max) {
+    result.now.level = summary_->level;
+    result.now.title = summary_->title;
+  }
+  return result;
 }
 
 boost::json::object EventLog::members_json_at(std::int64_t now_us) const {
@@ -180,7 +187,7 @@ boost::json::object EventLog::members_json_at(std::int64_t now_us) const {
 }
 
 std::string EventLog::health_json_at(std::int64_t now_us) const {
-  const timeline::Timeline current = timeline(now_us);
+  const timeline::Timeline current = timeline(now_us, /*count=*/0);
   return health_json(view_, &current);
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "viz/health/timeline/build.hpp"
 #include "viz/health/timeline/observation_log.hpp"
 #include "viz/health/timeline/timeline.hpp"
 #include "viz/raft/check/checker.hpp"
@@ -13,6 +14,7 @@
 #include "viz/server/ingest/event.hpp"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -35,6 +37,7 @@
 //   cluster_view.hpp      ClusterView: the current role and log of each node
 //   health_tracker.hpp    HealthTracker: whether each node is alive, now and in the past
 //   fault_tracker.hpp     FaultTracker: the injected faults
+//   fault_symptoms.hpp    FaultSymptoms: removes the traces of injected faults from the reports
 //   health_json.hpp       the ClusterView as JSON
 //   journal.hpp           Journal: the numbered events, keyframes, search and histograms
 //   recent_stats.hpp      RecentStats: the latest `node.stat` events, for charts
@@ -80,7 +83,9 @@ class EventLog {
 
   // Builds the incident timeline (elections, outages, current health) as of `now_us`. After
   // finish_replay(), ignores `now_us` and returns the timeline as of the end of the recording.
-  timeline::Timeline timeline(std::int64_t now_us) const;
+  // It has the newest `count` incidents, and takes time in proportion to that number.
+  timeline::Timeline timeline(std::int64_t now_us,
+                              std::size_t count = timeline::incidents_max) const;
 
   // Returns the cluster state at `now_us`, including the health verdict from the incident timeline,
   // as the JSON object that health_json() produces for the web UI.
@@ -126,6 +131,7 @@ class EventLog {
   HealthTracker health_;
   MemberClocks clocks_;
   bool replay_finished_ = false;
+  std::optional<timeline::Health> summary_;  // Of a finished recording; it counts all incidents.
   std::int64_t last_check_us_ = 0;
   std::int64_t last_judged_us_ = 0;
   std::uint64_t finding_count_ = 0;  // Also the sequence number of the latest finding event.

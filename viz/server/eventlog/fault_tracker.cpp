@@ -27,7 +27,7 @@ bool stops_process(const ActiveFault& fault, const std::string& node) {
 // all links of a node is complete, even if another node has one with the same ID. A fault toward
 // clients has one ID on all nodes.
 std::string injection_id(const ActiveFault& fault) {
-  if (fault.kind == "clients") {
+  if (fault.kind == timeline::client_fault_kind) {
     return fault.id;
   }
   return fault.peer.empty() ? fault.id + " " + fault.node : fault.id.substr(0, fault.id.find('.'));
@@ -69,6 +69,10 @@ void name_fault(const std::string& kind, diagnosis::Finding& finding) {
 }
 
 }  // namespace
+
+bool is_same_injection(const ActiveFault& a, const ActiveFault& b) {
+  return a.kind == b.kind && injection_id(a) == injection_id(b);
+}
 
 void FaultTracker::end_if(const timeline::Mark& mark, const auto& has_ended) {
   if (std::erase_if(entries_, has_ended) == 0) {
@@ -121,6 +125,7 @@ void FaultTracker::add_to_injection(const ActiveFault& fault, const timeline::Ma
           fault.cuts_link ? "a network partition" : fault.kind + " on several links";
     }
   }
+  injection->delay_us = std::max(injection->delay_us, fault.delay_us);
   if (!fault.node.empty()) {
     injection->members.insert(fault.node);
   }

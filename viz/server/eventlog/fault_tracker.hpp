@@ -16,6 +16,9 @@ namespace graftd::viz::eventlog {
 // A process can emit events for this long after it was signaled, or has announced its exit.
 inline constexpr std::int64_t last_output_us = 500'000;
 
+// Returns true if `a` and `b` are parts of one fault, such as two links of a split.
+bool is_same_injection(const timeline::ActiveFault& a, const timeline::ActiveFault& b);
+
 // Tracks the injected faults. A node reports its in-process faults, one for each link, and
 // `graftd chaos` reports kernel and process faults. Not thread-safe.
 class FaultTracker {

@@ -20,6 +20,17 @@ bool is_same_verdict(const timeline::Moment& a, const timeline::Moment& b) {
          std::tie(b.level, b.writes, b.leader, b.members, b.voters);
 }
 
+// Returns true if `later` differs from `earlier` only by further parts of its newest fault.
+bool completes(const std::vector<timeline::ActiveFault>& later,
+               const std::vector<timeline::ActiveFault>& earlier) {
+  return !earlier.empty() && earlier.size() < later.size() &&
+         std::equal(earlier.begin(), earlier.end(), later.begin()) &&
+         std::all_of(
+             later.begin() + std::ssize(earlier),
+             later.end(),
+             [&](const auto& fault) { return is_same_injection(fault, earlier.back()); });
+}
+
 }  // namespace
 
 bool affects_health(const ingest::StoredEvent& event) {
@@ -50,15 +61,8 @@ void HealthTracker::apply(const HealthEvent& input, const ClusterView& view) {
   const ingest::StoredEvent& event = *input.event;
   const timeline::Mark mark{input.timeline_us, ingest::event_id(event)};
   if (event.fault && event.fault->kind != "disk-full") {
-    const ingest::FaultChange fault = view.resolve_addresses(*event.fault);
-    if (fault.begins && std::ranges::contains(fault.nodes, leader_)) {
-      terms_hit_[term_] = input.observed_us;
-    }
-    faults_.apply(fault, event, mark);
+    faults_.apply(view.resolve_addresses(*event.fault), event, mark);
   }
-  std::erase_if(terms_hit_, [&](const auto& hit) {
-    return hit.second < input.observed_us - health::election_window_us;
-  });
   if (!event.from_member) {
     return;
   }
@@ -89,6 +93,10 @@ void HealthTracker::apply_member_event(const ingest::StoredEvent& event) {
     election_timeout_us_ =
         std::min(timeout->waited_us, election_timeout_us_.value_or(timeout->waited_us));
   }
+  if (const auto* role = std::get_if<timeline::RoleChanged>(body);
+      role != nullptr && role->reason == timeline::RoleChanged::Reason::transfer) {
+    symptoms_.add_transfer(event.term);
+  }
   const std::uint64_t index = change.members ? change.members->index : 0;
   if (!change.voters.empty() && (voters_.empty() || index > configuration_index_)) {
     voters_ = {change.voters.begin(), change.voters.end()};
@@ -105,8 +113,7 @@ void HealthTracker::apply_member_event(const ingest::StoredEvent& event) {
 void HealthTracker::add_report(health::MemberReport report, const HealthEvent& input) {
   report.observed_us = input.observed_us;
   report.is_shipped = is_shipped(*input.event);
-  // A member cannot know that an election was the purpose of an experiment.
-  report.elections -= std::min<std::int64_t>(std::ssize(terms_hit_), report.elections);
+  symptoms_.remove_from(report, input.timeline_us, faults_.injections());
   election_timeout_us_ = report.election_timeout_us;
   last_report_us_ = std::max(last_report_us_, report.observed_us);
   monitor_.add(std::move(report), last_report_us_);
@@ -121,6 +128,22 @@ void HealthTracker::tick(std::int64_t now_us) {
   if (has_reports()) {
     const std::int64_t timeline_us = latest_.timeline_us + (now_us - latest_.observed_us);
     record({timeline_us, moments_.back()->mark.evidence}, now_us, /*is_fault=*/false);
+  }
+}
+
+// One command injects a split link by link. The moments that caught it half done are replaced, so
+// that the first moment which shows a split shows all of it.
+void HealthTracker::complete_fault(const timeline::Moment& latest) {
+  constexpr std::int64_t command_us = 1'000'000;
+  for (auto& moment : moments_ | boost::adaptors::reversed) {
+    const bool has_new_leader = !latest.leader.empty() && latest.leader != moment->leader;
+    if (latest.mark.at_us - moment->mark.at_us > command_us || has_new_leader ||
+        !completes(latest.faults, moment->faults)) {
+      return;
+    }
+    auto completed = std::make_shared<timeline::Moment>(latest);
+    completed->mark = moment->mark;
+    moment = std::move(completed);
   }
 }
 
@@ -140,6 +163,7 @@ void HealthTracker::record(timeline::Mark mark, std::int64_t observed_us, bool i
                           .members = std::move(judged.members),
                           .voters = std::move(judged.voters),
                           .faults = faults_.active()};
+  complete_fault(moment);
   if (!moments_.empty()) {
     const timeline::Moment& previous = *moments_.back();
     const bool can_wait = is_fault && has_reports();
@@ -166,15 +190,19 @@ diagnosis::NameSet HealthTracker::healed_members(std::int64_t now_us) const {
   diagnosis::NameSet members;
   for (const auto& moment : moments_ | boost::adaptors::reversed) {
     for (const timeline::ActiveFault& fault : moment->faults) {
-      members.insert({fault.node, fault.peer});
+      if (fault.kind != timeline::client_fault_kind) {
+        members.insert({fault.node, fault.peer});
+      }
     }
     if (moment->mark.at_us <= since_us) {
       break;
     }
   }
   for (const timeline::ActiveFault& fault : active) {
-    members.erase(fault.node);
-    members.erase(fault.peer);
+    if (fault.kind != timeline::client_fault_kind) {
+      members.erase(fault.node);
+      members.erase(fault.peer);
+    }
   }
   return members;
 }

@@ -3,6 +3,7 @@
 #include "viz/health/diagnosis/monitor.hpp"
 #include "viz/health/timeline/timeline.hpp"
 #include "viz/server/eventlog/cluster_view.hpp"
+#include "viz/server/eventlog/fault_symptoms.hpp"
 #include "viz/server/eventlog/fault_tracker.hpp"
 #include "viz/server/ingest/event.hpp"
 
@@ -69,10 +70,12 @@ class HealthTracker {
   void apply_member_event(const ingest::StoredEvent& event);
   void add_report(health::MemberReport report, const HealthEvent& input);
   diagnosis::NameSet healed_members(std::int64_t now_us) const;
+  void complete_fault(const timeline::Moment& latest);
   void record(timeline::Mark mark, std::int64_t observed_us, bool is_fault);
 
   diagnosis::Monitor monitor_;
   FaultTracker faults_;
+  FaultSymptoms symptoms_;
   std::map<std::string, Exit> exits_;  // Of the members that have not started again.
   // What the events say about the cluster. Reports take precedence.
   diagnosis::NameSet voters_;
@@ -80,8 +83,6 @@ class HealthTracker {
   std::string leader_;
   std::uint64_t term_ = 0;
   std::optional<std::int64_t> election_timeout_us_;
-  // When an injected fault hit the leader of a term, on vizor's clock.
-  std::map<std::uint64_t, std::int64_t> terms_hit_;
   timeline::Moments moments_;
   std::int64_t dropped_until_us_ = 0;
   HealthEvent latest_;          // The times of the newest event.

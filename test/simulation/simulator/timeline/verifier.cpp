@@ -36,6 +36,7 @@ const std::map<CauseCode, Faults> faults_by_cause = {
     {CauseCode::network_partition, {ServerFault::link_cut}},
     {CauseCode::slow_disk, {ServerFault::slow_disk}},
     {CauseCode::disk_full, {ServerFault::full_disk}},
+    {CauseCode::quorum_lost, {ServerFault::no_quorum}},
     {CauseCode::planned,
      {ServerFault::shutdown, ServerFault::removed, ServerFault::transfer_requested}},
     {CauseCode::peer_unreachable,
@@ -81,6 +82,7 @@ class Verifier {
     verify_moments();
     for (const Announcement& fault : truth_.announcements) {
       verify_announced(fault);
+      verify_listed(fault);
     }
     for (const Incident& incident : timeline_.incidents) {
       expect(incident.to_us.has_value(), "the incident never ends", incident);
@@ -256,13 +258,37 @@ class Verifier {
     return true;
   }
 
+  static bool lists(const Incident& incident, const Announcement& fault) {
+    return std::ranges::any_of(incident.explanation, [&](const viz::timeline::TextSpan& span) {
+      return std::ranges::contains(span.evidence, fault.event);
+    });
+  }
+
+  std::ptrdiff_t count_faults(const Incident& incident) const {
+    return std::ranges::count_if(truth_.announcements,
+                                 [&](const Announcement& fault) { return lists(incident, fault); });
+  }
+
+  // An outage lists each fault that was active when it began.
+  void verify_listed(const Announcement& fault) {
+    for (const Incident& incident : timeline_.incidents) {
+      if (incident.outage && fault.from < to_sim_time(incident.outage->from_us) &&
+          to_sim_time(incident.outage->from_us) < fault.to.value_or(now_)) {
+        expect(lists(incident, fault),
+               fmt::format("the {} at {} is not listed", fault.kind, format_time(fault.from)),
+               incident);
+      }
+    }
+  }
+
   void verify_announced(const Announcement& fault) {
     const Incident* incident = find_incident(fault);
     if (incident == nullptr) {
       return;
     }
     ++stats_.announced_faults;
-    expect(incident->cause == causes_by_announcement.at(fault.kind),
+    const bool is_one_of_several = incident->kind == "quorum-lost" && count_faults(*incident) > 1;
+    expect(incident->cause == causes_by_announcement.at(fault.kind) || is_one_of_several,
            "the fault is not the cause",
            *incident);
     expect(

@@ -16,6 +16,7 @@ namespace graftd::sim {
 //   * Every leader is reported exactly once, and no other.
 //   * A cause, a kind and a member's state are true. An incident need not have a cause.
 //   * Each announced fault is one incident, from its start until the cluster has recovered.
+//   * An outage lists the announced faults that were active when it began.
 //   * No write was both sent and acknowledged within an outage.
 std::vector<std::string> verify_timeline(const viz::timeline::Timeline& timeline,
                                          const GroundTruth& truth,

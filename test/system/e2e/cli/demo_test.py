@@ -94,7 +94,7 @@ class WithProgram(unittest.TestCase):
         run = run_script('echo "$GRAFTD_CHAOS_VIZOR/api/story"')
         self.assertRegex(run.stdout, rb"^http://127\.0\.0\.1:\d+/api/story\n$")
 
-    def test_a_quorum_lost_to_three_kinds_of_fault_is_not_called_a_partition(self):
+    def test_a_quorum_lost_to_three_kinds_of_fault_lists_all_and_blames_none(self):
         with idle_demo("-nodes", "5") as demo:
             def story():
                 return request(demo.port, "GET", "/api/story").json()
@@ -105,8 +105,35 @@ class WithProgram(unittest.TestCase):
             demo.shell("graftd client leader transfer node4; graftd chaos pause node1; graftd chaos kill node2")
             wait_until("the pause of node1", lambda: "paused" in json.dumps(story()["now"]["states"]))
             demo.shell("graftd chaos delay 10s -on node0")
-            wait_until("the delay as the cause", lambda: outage().get("cause") == "slow-link")
+            explanation = json.dumps(wait_until("the outage", outage)["explanation"])
+            for fault in ("node1 paused", "node2 killed", "messages of node0 10 s late"):
+                self.assertIn(fault, explanation)
+            self.assertEqual(outage()["cause"], "quorum-lost")
             self.assertNotIn("network-partition", [one.get("cause") for one in story()["incidents"]])
+
+    def test_the_story_is_well_again_once_the_injected_faults_have_ended(self):
+        with idle_demo() as demo:
+            def get(path):
+                return request(demo.port, "GET", path).json()
+
+            def command(**fields):
+                result = request(demo.port, "POST", "/api/command", json.dumps(fields), timeout=30).json()
+                self.assertEqual(result["exit"], 0, result)
+
+            def faults():
+                return [fault["id"] for fault in get("/api/status")["state"]["faults"]]
+
+            for _ in range(3):
+                command(action="kill", node="node1")
+                command(action="restart", node="node1")
+            command(action="isolate", node="node1")
+            command(action="delay", node="node1", time="10s")
+            wait_until("both faults", lambda: faults() == ["isolate", "delay"])
+            command(action="clear", node="node1", id="delay")
+            wait_until("the end of the delay alone", lambda: faults() == ["isolate"])
+            command(action="heal")
+            wait_until("health", lambda: get("/api/story")["now"]["title"][0] == ["All is well."], interval_s=0.1)
+            self.assertNotIn("dmesg", json.dumps(get("/api/story")["findings"]))
 
     def test_a_program_can_enable_authentication_and_still_restart_nodes(self):
         require_program("etcdctl")

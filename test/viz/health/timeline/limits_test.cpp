@@ -82,8 +82,34 @@ TEST_CASE("random and late events yield a consistent timeline within the limits"
       emit_random_event(cluster, random, seed < 4 ? 4 : 30);
     }
     check_consistency(cluster.at(ms).timeline());
+    check_consistency(cluster.log.timeline(cluster.us(ms), 5));
     cluster.log.finish_replay();
     check_consistency(cluster.timeline());
+  }
+}
+
+TEST_CASE("the newest incidents are the same whether or not the older records are read") {
+  ScriptedCluster cluster = ScriptedCluster::of({"node0", "node3", "node2", "node1", "node4"});
+  cluster.inject("k", "kill", "node3");
+  std::int64_t ms = 10'000;
+  for (std::uint64_t term = 3; term < 90; ++term) {
+    const std::string leader = fmt::format("node{}", term % 2);
+    const std::string former = fmt::format("node{}", term == 3 ? 0 : 1 - term % 2);
+    cluster.at(ms += 5000);
+    if (term % 7 == 0) {
+      cluster.inject("p", "pause", former).at(ms + 600).elect(leader, term, {"node2", "node4"});
+      cluster.heal("p").become(former, "follower", term, "message");
+    } else {
+      cluster.become(former, "follower", term, "message");
+      cluster.at(ms + 5).elect(leader, term, {former, "node2", "node4"});
+    }
+  }
+  const Timeline whole = cluster.timeline();
+  for (const std::size_t count : {0U, 1U, 20U}) {
+    CAPTURE(count);
+    Timeline expected = whole;
+    expected.keep_newest(count);
+    CHECK(to_json(cluster.log.timeline(whole.now.at_us, count)) == to_json(expected));
   }
 }
 

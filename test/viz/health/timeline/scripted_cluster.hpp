@@ -21,29 +21,35 @@ class ScriptedCluster {
 
   static constexpr std::int64_t us(std::int64_t ms) { return start_us + 1000 * ms; }
 
-  // Returns node0, node1 and node2 at 10 s. node0 has led term 2 since 0.2 s.
-  static ScriptedCluster three_nodes() {
+  // Returns the members `all` at 10 s. The first, node0, has led term 2 since 0.2 s.
+  static ScriptedCluster of(const Names& all) {
     ScriptedCluster cluster;
-    for (const char* node : {"node0", "node1", "node2"}) {
-      cluster.start(node, {"node0", "node1", "node2"});
+    for (const std::string& node : all) {
+      cluster.start(node, all);
     }
-    cluster.at(200).elect("node0", 2, {"node1", "node2"}).at(10'000);
+    cluster.at(200).elect("node0", 2, {all.begin() + 1, all.end()}).at(10'000);
     return cluster;
   }
+
+  static ScriptedCluster three_nodes() { return of({"node0", "node1", "node2"}); }
 
   // Advances the time, and sends each of `reports` at every full second on the way.
   ScriptedCluster& at(std::int64_t ms) {
     while ((now_ms_ / 1000 + 1) * 1000 <= ms) {
       now_ms_ = (now_ms_ / 1000 + 1) * 1000;
-      for (auto& [node, report] : reports) {
-        report.time_us = us(now_ms_);
-        const std::string json = health::encode_report(report);
-        emit(node, "node.stat", json.substr(1, json.size() - 2));
+      for (const auto& [node, report] : reports) {
+        send_report(node);
       }
       log.flush_ordered(us(now_ms_));
     }
     now_ms_ = ms;
     return *this;
+  }
+
+  ScriptedCluster& send_report(const std::string& node) {
+    reports.at(node).time_us = us(now_ms_);
+    const std::string json = health::encode_report(reports.at(node));
+    return emit(node, "node.stat", json.substr(1, json.size() - 2));
   }
 
   ScriptedCluster& emit(const std::string& node,
@@ -153,13 +159,27 @@ class ScriptedCluster {
             R"("id":"{}","kind":"{}","params":{{"node":"{}","peer":"{}"}})", id, kind, node, peer));
   }
 
+  // Makes `node` announce and report a delay of its messages, whose ID is "delay".
+  ScriptedCluster& delay(const std::string& node, std::int64_t delay_us) {
+    emit(node,
+         "fault.begin",
+         fmt::format(R"("id":"delay","kind":"delay","params":{{"delay_us":"{}"}})", delay_us));
+    reports.at(node).faults = {
+        {.peer = "*", .is_outgoing = true, .is_incoming = true, .delay_us = delay_us}};
+    return at(now_ms_ + 10).send_report(node);
+  }
+
+  ScriptedCluster& end_delay(const std::string& node) {
+    emit(node, "fault.end", R"("id":"delay")").reports.at(node).faults.clear();
+    return at(now_ms_ + 50).send_report(node);
+  }
+
   ScriptedCluster& heal(const std::string& id) {
     return emit("chaos", "fault.end", fmt::format(R"("id":"{}")", id));
   }
 
-  // Makes the members of three_nodes() report good health.
-  ScriptedCluster& start_reports() {
-    const Names all = {"node0", "node1", "node2"};
+  // Makes the members `all` report good health, with node0 as their leader.
+  ScriptedCluster& start_reports(const Names& all = {"node0", "node1", "node2"}) {
     for (const std::string& node : all) {
       health::MemberReport& report = reports[node];
       report = {.id = node,
