@@ -141,21 +141,26 @@ export class Timeline {
 
   /**
    * Merges a timeline that was fetched over HTTP. If the stream has meanwhile delivered a newer
-   * update, only the missing incidents and moments are added.
+   * update, only what is missing is added.
    * @param {Partial<Timeline>} full
    */
   mergeFetched(full) {
     if (!this.received || !this.now || (full.now?.at ?? 0) > this.now.at) return this.replace(full);
     const known = new Set(this.incidents.map(({ id }) => id));
+    const { leaders, healthy_periods } = this;
     this.update({
       incidents: full.incidents?.filter(({ id }) => !known.has(id)),
       moments: full.moments,
+      leaders: full.leaders,
+      healthy_periods: full.healthy_periods,
     });
+    this.update({ leaders, healthy_periods });
     this.onChange();
   }
 
   /**
-   * Applies a delta. Incidents and moments are merged; any other field that is present is replaced.
+   * Applies a delta. Incidents and moments are merged, and the periods before the delta's first
+   * leader are kept; any other field that is present is replaced.
    * @param {Partial<Timeline> & {gone?: string[]}} delta `gone` lists the IDs of removed incidents.
    */
   update({ members, now, findings, leaders, healthy_periods, incidents, moments, gone = [] }) {
@@ -166,10 +171,17 @@ export class Timeline {
       this.now = { ...now, title: now.title ?? [], states: now.states ?? [] };
       this.clockOffset = now.at - Date.now() * 1000;
     }
+    const start = leaders?.[0]?.from ?? -Infinity;
     if (leaders) {
-      this.leaders = leaders.map((period) => ({ ...period, leader: period.leader || null }));
+      const named = leaders.map((period) => ({ ...period, leader: period.leader || null }));
+      const earlier = this.leaders.filter(({ from }) => from < start);
+      this.leaders = [...earlier.slice(-MOMENTS_MAX), ...named];
     }
-    if (healthy_periods) this.healthy_periods = healthy_periods;
+    if (healthy_periods) {
+      const end = Math.min(start, healthy_periods.at(-1)?.from ?? start);
+      const earlier = this.healthy_periods.filter(({ to }) => to < end);
+      this.healthy_periods = [...healthy_periods, ...earlier.slice(0, INCIDENTS_MAX)];
+    }
     if (moments?.length) {
       const byTime = new Map([...this.moments, ...moments].map((moment) => [moment.at, moment]));
       this.moments = [...byTime.values()].sort((a, b) => a.at - b.at).slice(-MOMENTS_MAX);

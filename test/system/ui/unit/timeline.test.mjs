@@ -58,6 +58,14 @@ test("an update replaces the fields that it contains and merges incidents", () =
   assert.equal(timeline.incidents[0].id, older.id);
 });
 
+test("an update keeps the periods from before its first leader", () => {
+  const period = (from) => ({ from, to: from + 5, leader: "a" });
+  const timeline = timelineOf({ leaders: [10, 20].map(period), healthy_periods: [period(11)] });
+  timeline.update({ leaders: [20, 30].map(period), healthy_periods: [period(21)] });
+  assert.deepEqual(timeline.leaders, [10, 20, 30].map(period));
+  assert.deepEqual(timeline.healthy_periods, [21, 11].map(period));
+});
+
 test("empty fields may be omitted", () => {
   const timeline = timelineOf({
     members: ["a"],
