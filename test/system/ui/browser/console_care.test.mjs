@@ -20,7 +20,6 @@ async function start(t) {
   const post = async (path, body) => {
     const { status, text } = await cluster.send("POST", path, JSON.stringify(body));
     assert.equal(status, 200, text);
-    return JSON.parse(text);
   };
   const putAll = (keys) => post("/key", Object.fromEntries(keys.map((key) => [key, "v"])));
   const get = (key) => cluster.send("GET", `/v1/kv/${encodeURIComponent(key)}`);
@@ -57,7 +56,7 @@ test("any value can be read in full, compared, downloaded and edited", { skip },
   await page.click(".versions summary >> nth=19");
   await see(page, /Windows line ends[^]*-host=1\n\+host=2\n/);
   await page.getByRole("button", { name: "Edit" }).dblclick();
-  const editor = page.locator(DIALOG).getByLabel("Value", { exact: true });
+  const editor = page.locator(DIALOG).getByLabel(/^Value(?!, in hex)/);
   assert.equal(await editor.inputValue(), "[db]\nhost=21\n");
   await editor.fill("[db]\nhost=b\nport=1\n");
   await press(page, "Save");
@@ -94,6 +93,7 @@ test("any key is stored as typed, opens, and is found after a compaction", { ski
   await press(page, "Close");
 
   await go(page, "view=keys&prefix=app/");
+  await press(page, "Refresh");
   for (const shown of ["1199", "1399"]) {
     await see(page, new RegExp(shown), ".tree");
     await press(page, "Show more");
@@ -161,11 +161,17 @@ test("signing in says why it fails, and signing out revokes its token", { skip }
 
   await post("/v3/lease/grant", { ID: "17", TTL: 600 });
   await cluster.put("job/11?lease=17", "");
-  const role = await cluster.send("PUT", "/v1/roles/watcher", '{"permissions":["observe"]}');
-  assert.equal(role.status, 200, role.text);
-  await post("/v3/auth/user/add", { name: "ann", password: "ann-password" });
-  await post("/v3/auth/user/grant", { user: "ann", role: "watcher" });
   await cluster.enableAuth(["root"]);
+  const root = { name: "root", password: "root-password" };
+  const { text } = await cluster.send("POST", "/v3/auth/authenticate", JSON.stringify(root));
+  const options = { headers: { Authorization: `Bearer ${JSON.parse(text).token}` } };
+  for (const [path, body] of [
+    ["/v1/roles/watcher", { permissions: ["observe"] }],
+    ["/v1/users/ann", { roles: ["watcher"], password: "ann-password" }],
+  ]) {
+    const response = await cluster.send("PUT", path, JSON.stringify(body), options);
+    assert.equal(response.status, 200, response.text);
+  }
   await signIn("ann", "wrong");
   await see(page, /password/, `${DIALOG} .failure`);
   assert.equal(await page.locator(DIALOG).getByRole("button", { name: "Sign in" }).count(), 1);

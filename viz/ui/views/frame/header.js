@@ -116,7 +116,7 @@ function Source() {
   if (showsArchive() && isConnected()) {
     const { level } = archiveHealth.verdict;
     name = archiveHealth.verdict.name;
-    if (level !== "ok") kind = `level-${level}`;
+    kind = level === "ok" ? "live" : `level-${level}`;
   } else if (live && isConnected()) kind = store.isPast ? "past" : "live";
   const text = h("span", {}, sanitize(name || PHASE_LABELS[phase.name], 80));
   return h("div", { id: "source", class: `source ${kind}` }, kind !== "past" && [h("i", {}), text]);
