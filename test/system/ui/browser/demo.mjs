@@ -45,6 +45,13 @@ export async function startDemo(args = []) {
   }
 }
 
+/** Waits until the page has drawn the effect of an input. */
+export function nextFrame(page) {
+  return page.evaluate(
+    () => new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done))),
+  );
+}
+
 // Presses a button in the menu of `node`, or else in `panel`. Leaves no menu open.
 async function pressIn(page, panel, node, name) {
   if (node) await page.click(`[data-node="${node}"]`);
@@ -53,11 +60,7 @@ async function pressIn(page, panel, node, name) {
     .getByRole("button", { name, exact: true })
     .click();
   if (node) await page.keyboard.press("Escape");
-  // The next frame, which may be delayed by up to 200 ms, replaces the previous outcome.
-  await page.waitForTimeout(200);
-  await page.evaluate(
-    () => new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done))),
-  );
+  await nextFrame(page);
 }
 
 /** Injects or ends a fault, in the menu of `node` if given. Throws if the command fails. */

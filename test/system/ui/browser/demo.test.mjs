@@ -222,7 +222,7 @@ test("in a 2–3 split only the majority accepts writes", { skip }, () =>
       "draw the partition",
       async () => (await page.locator(".ring .partition").count()) === 1,
     );
-    await page.click('#tabs [data-view="story"]');
+    await page.click('#tabs [data-view="health"]');
     await page.waitForSelector(`#health-faults >> text=${minority.join(", ")}`);
     await page.click('#tabs [data-view="overview"]');
     await student.repair("Heal");
