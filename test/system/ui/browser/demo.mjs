@@ -27,7 +27,7 @@ export async function startDemo(args = []) {
   try {
     const url = new URL("/", await printed(/Web UI: +(\S+)\s/)).href;
     const endpoints = (await printed(/GRAFTD_ENDPOINTS=(\S+)\s/)).split(",");
-    // Runs `graftd client ...words` against the named nodes, by default all, and returns {ok, text}.
+    // Runs `graftd client ...words` against the named nodes, or all, and returns {ok, text}.
     const client = (words, names) =>
       new Promise((done) => {
         const chosen =

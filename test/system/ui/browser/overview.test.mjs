@@ -35,8 +35,9 @@ async function open(t, url = demo.url) {
 test("a write waits at each moment before its outcome came", { skip }, async (t) => {
   const page = await open(t);
   assert.match(await write(page, "past", "1"), / Committed\./);
+  await write(page, "past", "2");
   await page.click('.log td:has-text("past=1")');
-  await waitForText(page, "#requests", /past=1 at node\d Waiting/);
+  await waitForText(page, "#requests", /^Write past=1 at node\d Waiting … $/);
   await until("reach the outcome", async () => {
     await page.keyboard.press("ArrowRight");
     await nextFrame(page);
