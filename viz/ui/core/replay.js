@@ -1,7 +1,7 @@
 // Reconstructs the cluster at any loaded event.
 
 import { Exchanges } from "./exchanges.js";
-import { ClusterModel } from "./model.js";
+import { ClusterModel, NodeModel } from "./model.js";
 import { isHalted } from "./roles.js";
 import { EntryTree } from "./tree.js";
 
@@ -119,7 +119,11 @@ export function stateOf(model, latest, moment) {
   /** @type {Record<string, NodeState>} */
   const nodes = Object.create(null);
   let [term, commit] = [0, 0];
-  for (const [name, node] of model.nodes) {
+  // A node that is down or paused has no events, so the loaded ones may not mention it.
+  const silent = Object.entries(states)
+    .filter(([name, state]) => isHalted({ role: "", state }) && !model.nodes.has(name))
+    .map(([name]) => /** @type {const} */ ([name, new NodeModel()]));
+  for (const [name, node] of [...model.nodes, ...silent]) {
     nodes[name] = {
       ...node,
       leader: node.leader || null,

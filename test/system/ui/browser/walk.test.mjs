@@ -136,7 +136,12 @@ function assertAgreement(shown, moments) {
     if (node === shown.leader) assert.equal(role, "leader", `${node} leads in the ring`);
   }
   const names = shown.ring.map(({ node }) => node);
-  assert.ok(!shown.leader || names.includes(shown.leader), "the ring has the leader");
+  const halted = Object.keys(verdict?.states ?? {}).filter((name) =>
+    /^(down|paused)$/.test(verdict.states[name]),
+  );
+  for (const name of [shown.leader, ...halted].filter(Boolean)) {
+    assert.ok(names.includes(name), `the ring has ${name}`);
+  }
 }
 
 // The present changes while it is read, and the past may have to be loaded, so this retries.

@@ -37,6 +37,12 @@ test("only vizor's verdict makes a node down or a fault active, and no event doe
   ]);
 });
 
+test("a node that is down is in the state, even if none of its events is loaded", () => {
+  const moment = { states: { n1: "down", n2: "joining" } };
+  const { nodes } = stateOf(new ClusterModel(new EntryTree()), null, moment);
+  assert.deepEqual(Object.keys(nodes), ["n1"]);
+});
+
 test("the faults of a split share a label, unlike a link that one side has cut", () => {
   const cuts = (...links) =>
     links.map(([node, peer]) => ({

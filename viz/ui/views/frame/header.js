@@ -5,9 +5,9 @@ import { h, icon, useLayoutEffect, useState } from "../../core/html.js";
 import { login, logOut } from "../../core/login.js";
 import { page } from "../../core/page.js";
 import { sanitize } from "../../core/sanitize.js";
-import { connection, isConnected, notify, store, timeline } from "../../core/shell.js";
+import { connection, isConnected, notify, shownAt, store, timeline } from "../../core/shell.js";
 import { cycleTheme, themeName } from "../../core/theme.js";
-import { clockTime, formatDuration } from "../../core/time.js";
+import { clockTime, formatDuration, timeOfDay } from "../../core/time.js";
 import { ChecksMark } from "../checks/checks.js";
 import { CopyButton } from "../copy.js";
 import { pageLink, runAction } from "./commands.js";
@@ -117,9 +117,10 @@ function Source() {
     const { level } = archiveHealth.verdict;
     name = archiveHealth.verdict.name;
     kind = level === "ok" ? "live" : `level-${level}`;
-  } else if (live && isConnected()) kind = store.isPast ? "past" : "live";
+  } else if (live && isConnected()) kind = "live";
+  if (kind === "live" && store.isPast) [kind, name] = ["past", timeOfDay(shownAt() || NaN)];
   const text = h("span", {}, sanitize(name || PHASE_LABELS[phase.name], 80));
-  return h("div", { id: "source", class: `source ${kind}` }, kind !== "past" && [h("i", {}), text]);
+  return h("div", { id: "source", class: `source ${kind}` }, h("i", {}), text);
 }
 
 function openLessons() {
