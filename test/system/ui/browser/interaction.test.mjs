@@ -417,7 +417,7 @@ test("the UI reports a lost connection, stays usable and resumes afterward", asy
       ),
     );
     await waitForText(page, "#connection", /Disconnected/);
-    assert.equal(await leaderOf(page), "node0");
+    await waitForText(page, "vizor-now", /The last known state.* node0 is the leader/);
     await setFilter(page, "type:commit");
     assert.ok((await rowsOf(page)).length > 5);
     await setFilter(page, "-hb");
@@ -452,7 +452,7 @@ test("the UI discards its events when vizor restarts with a new event log", asyn
     vizor.run = "second";
     vizor.events = [];
     while (vizor.events.length <= before) vizor.push(...update);
-    await vizor.start();
+    await Promise.all([page.waitForEvent("load"), vizor.start()]);
     assert.equal(await waitForLeader(page, (name) => name === "n8"), "n8");
     await until("discard the old rows", async () =>
       (await rowsOf(page)).every((row) => /^n/.test(row.node) && !row.node.startsWith("node")),

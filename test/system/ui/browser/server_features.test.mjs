@@ -19,6 +19,7 @@ import {
   drop,
   exportHtml,
   rowsOf,
+  shownAtOf,
   showView,
   until,
   waitForCursor,
@@ -77,7 +78,7 @@ test("the search box finds events that are not loaded, live and in a file", { sk
     };
     const { key, val } = events.find(({ type, d }) => type === "client.req" && d.val).d;
     const isWrite = ({ d }) =>
-      [d, ...(d.entries ?? []), ...(d.keys ?? [])].some((of) => of.key === key && of.val === val);
+      [d, d.entries, d.keys].flat().some((of) => of?.key === key && of.val === val);
     await page.keyboard.press("/");
     await search(`${key}=${val}`, isWrite);
     const { at } = events.find(({ d }) => d.hb);
@@ -175,8 +176,18 @@ const ELECTIONS = recordedEvents().filter(
   ({ type, d }) => type === "role.change" && d.to === "leader",
 );
 
+// The page stops at an election when vizor's verdict names the winner, which is a little later.
+const VERDICT_WITHIN_US = 100_000;
+
+function waitForElection(page, { n, at }) {
+  return until(`show the election at event ${n}`, async () => {
+    const delay = (await shownAtOf(page)) - at;
+    return delay >= 0 && delay < VERDICT_WITHIN_US && (await cursorOf(page)) >= n;
+  });
+}
+
 async function assertVerdictOfSecondElection(page) {
-  await waitForCursor(page, ELECTIONS[1].n);
+  await waitForElection(page, ELECTIONS[1]);
   await waitForText(page, "#headline", /^node0 is cut off\. node1 is the leader\./);
   await page.waitForSelector(".log [data-partition]");
   await until("mark node0", async () => (await statesOf(page)).join() === "node0 cut off");
@@ -190,7 +201,7 @@ test(
       assert.ok((await page.getAttribute(".slider", "aria-valuemin")) > ELECTIONS[0].n);
       for (const election of [...ELECTIONS].reverse()) {
         await page.keyboard.press("[");
-        await waitForCursor(page, election.n);
+        await waitForElection(page, election);
       }
       await waitForText(page, "#headline", /^No failure is known\. node0 is the leader\./);
       await page.keyboard.press("]");
@@ -209,7 +220,7 @@ test(
     await waitForLeader(page);
     for (const election of [...ELECTIONS].reverse()) {
       await page.keyboard.press("[");
-      await waitForCursor(page, election.n);
+      await waitForElection(page, election);
     }
     await page.keyboard.press("]");
     await assertVerdictOfSecondElection(page);
@@ -226,7 +237,7 @@ test("a dropped file shows roles and logs, but no verdict", { skip }, async () =
     await waitForText(page, "#banner", /3300 events/);
     for (const election of [ELECTIONS[2], ELECTIONS[1]]) {
       await page.keyboard.press("[");
-      await waitForCursor(page, election.n);
+      await waitForElection(page, election);
     }
     await waitForText(page, '[data-node="node1"]', /leader\s+T3/);
     await waitForText(page, ".log", /k4=v4/);
