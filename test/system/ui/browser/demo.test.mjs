@@ -81,7 +81,12 @@ class Student {
   async repair(button, node) {
     await press(this.page, button, node);
     await this.reads("#faults", "^$");
-    await this.reads("#health", `${this.names.length} of ${this.names.length} voters`);
+    await this.reads("#headline", "All is well");
+    const voters = '.ring-node:is([data-role="leader"], [data-role="follower"]):not([data-state])';
+    await until(
+      "show that every node votes",
+      async () => (await this.page.locator(voters).count()) === this.names.length,
+    );
     for (const name of this.names) assert.ok(await this.clientCanWrite([name], "20s"), name);
     return this.assertAvailable();
   }

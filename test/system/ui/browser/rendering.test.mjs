@@ -1,10 +1,9 @@
-// Tests rendering in the advanced views: long event logs, window sizes, zoom and themes.
+// Tests rendering with long event logs, and in several window sizes, zooms and themes.
 // Screenshots go to build/ui.
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
-import { VIEWS } from "../../../../viz/ui/core/view_registry.js";
 import { ARTIFACTS, OVERVIEW } from "./browser.mjs";
 import { newestRow, withFakeCluster } from "./fixtures.mjs";
 import { rowsOf, showView, until, useTool, waitForLeader, waitForText } from "./helpers.mjs";
@@ -199,7 +198,7 @@ test("rendering stays smooth with 100,000 events, live and while scrolling", asy
 test("nothing overflows and controls are at least 24 px, in every size and theme", async () => {
   const variants = [
     ["light", { colorScheme: "light" }],
-    ["dark", { colorScheme: "dark", hash: "#view=flat" }],
+    ["dark", { colorScheme: "dark", hash: "#view=events&layout=flat" }],
     ["medium", { viewport: { width: 900, height: 900 } }],
     ["narrow", { viewport: { width: 320, height: 800 } }],
     ["nine", { names: Array.from({ length: 9 }, (_, i) => `node${i}`) }],
@@ -277,7 +276,7 @@ test("U11: every view reflows without clipped text at 200% and 400% zoom", async
           deviceScaleFactor,
           mobile: false,
         });
-        for (const view of VIEWS) {
+        for (const view of ["overview", "events", "checks", "metrics"]) {
           await showView(page, view);
           await page.waitForTimeout(300);
           const problems = await page.evaluate(() => {
