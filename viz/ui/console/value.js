@@ -71,7 +71,9 @@ function Contents({ name, value, description, toggle }) {
   const file = sanitize(keyText(name.slice(name.lastIndexOf("/") + 1)), 100) || "value";
   const { lines, before } = description;
   const sameness =
-    before === value ? "The value is the same." : "The values differ only in their encoding.";
+    before === value
+      ? "The value is the same."
+      : "The values differ only in bytes that are not shown.";
   return [
     lines.length > 0 ? h("pre", { tabIndex: 0 }, content) : muted(sameness),
     actions(
