@@ -123,7 +123,7 @@ test("an exported recording can be opened by dropping it", async () => {
   await withRecording(
     async ({ page }) => {
       await drop(page, ["run.ndjson", `${recordedText()}no event\n`]);
-      await until("show the file", async () => /File/.test(await page.textContent("#connection")));
+      await waitForText(page, "#source", /^run\.ndjson$/);
       await until("report the invalid line", async () =>
         /run.ndjson: 3300 events; invalid lines: 1, first at line 3301/.test(
           await page.textContent("#banner-text"),

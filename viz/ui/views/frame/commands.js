@@ -1,8 +1,9 @@
 // What the keys (core/shortcuts.js) and the frame's buttons do.
 
+import { idOf } from "../../core/causes.js";
 import { closeDialog, isDialogOpen } from "../../core/dialogs.js";
 import { page } from "../../core/page.js";
-import { PRESENT, REPEATED, ROUTINE } from "../../core/schema.js";
+import { ELECTION, PRESENT, REPEATED, ROUTINE } from "../../core/schema.js";
 import { isConnected, notify, player, store, timeline } from "../../core/shell.js";
 import { copyText } from "../copy.js";
 import { openHelp } from "./help.js";
@@ -38,7 +39,12 @@ function stepToElection(direction) {
   const at = store.isPast ? store.cursorAt : Infinity;
   const times = electionMarks(store).map((mark) => mark.at);
   const next = direction > 0 ? times.find((t) => t > at) : times.findLast((t) => t < at);
-  if (next !== undefined) store.seek(next);
+  if (next === undefined) return;
+  // Many events share the time of the mark. The election itself is selected if it is loaded.
+  const event = store.journal.event(store.journal.nearest(store.eventAt(next) + 1, -1, ELECTION));
+  const isOwn = event && event.at > (times.findLast((t) => t < next) ?? 0);
+  if (isOwn) page.go({ at: next, event: { id: idOf(event), n: event.n } });
+  else store.seek(next);
 }
 
 /** Leaves a text box, or else clears the selection. */
