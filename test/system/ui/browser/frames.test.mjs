@@ -64,7 +64,9 @@ test(
         await sendAtRate(RATE, count, (from, size) => send(sent + from, size));
         sent += count;
       };
-      await until("go live", async () => /Live/.test(await page.textContent("#connection")));
+      await until("go live", () =>
+        page.evaluate(() => document.querySelector("#following")?.textContent === "live"),
+      );
       await page.bringToFront();
       await sendLive(RATE * WARMUP_SECONDS);
       for (const [slowdown, goal] of [

@@ -39,7 +39,7 @@ async function stableScreenshot(page) {
   await page.emulateMedia({ reducedMotion: "reduce" });
   await until(
     "show an event rate of zero",
-    async () => !/[1-9]\d* events\/s/.test(await page.textContent("#connection")),
+    async () => !/[1-9]\d* events\/s/.test(await page.textContent("main")),
   );
   const mask = [page.locator("#connection"), page.locator("#source")];
   let before = await page.screenshot({ mask });
@@ -71,13 +71,7 @@ async function differenceOf(name, before, address) {
 async function copyLink(page) {
   await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
   await page.keyboard.press("y");
-  const link = await page.evaluate(() => navigator.clipboard.readText());
-  // The button reads "Copied" for a moment, which must not appear in the screenshot.
-  await until(
-    "restore the button label",
-    async () => (await page.textContent("#link")) === "Copy link",
-  );
-  return link;
+  return page.evaluate(() => navigator.clipboard.readText());
 }
 
 // Performs each step: a button's name in angle brackets, a view's name after a "#", or else a key.

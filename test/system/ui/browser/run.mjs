@@ -121,7 +121,7 @@ async function check(browser, options) {
     console.log(`ui: shows ${await checkHostileKeys(page, options)} hostile keys as text`);
   }
   await page.screenshot({ path: join(ARTIFACTS, "run-before.png") });
-  await page.goto(`${options.vizor}#story`);
+  await page.goto(`${options.vizor}#view=health`);
   const old = await until("name the leader", () => headlineLeaderOf(page), options.timeoutMs);
   await kill(options.kill, old);
   const killed = Date.now();
