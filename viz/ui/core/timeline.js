@@ -1,8 +1,6 @@
 // The browser's copy of the incident timeline, as vizor reports it. vizor writes all descriptions;
 // this module only stores them.
 
-import { Selection } from "./selection.js";
-
 /**
  * A piece of text. `ids` are the events that are evidence for it, and `term` colors it.
  * @typedef {string|{t: string, ids?: string[], term?: number, strong?: boolean}} Part
@@ -69,6 +67,7 @@ import { Selection } from "./selection.js";
  * @property {string} advice
  * @property {string} sample
  * @property {number|null} [since] The start of the last episode.
+ * @property {[number, number][]} [episodes] The periods with evidence in µs, oldest first.
  */
 /** @typedef {{from: number, to: number, leader: string|null, term?: number}} LeaderPeriod */
 /** @typedef {{from: number, to: number, text: Text}} HealthyPeriod */
@@ -100,16 +99,13 @@ export class Timeline {
     this.source = "";
     /** The opened recording, if any. @type {import("./files.js").Recording|null} */
     this.file = null;
-    /** An error or warning for the banner. */
-    this.notice = "";
-    /** False while the timeline is empty or comes only from the browser's cache. */
+    /** False until vizor has sent a timeline. */
     this.received = false;
     this.vizor = capabilitiesOf({});
     /** Why vizor cannot pull the events of any member; empty if it can. */
     this.pullError = "";
     /** vizor's clock minus the browser's clock, in µs. */
     this.clockOffset = 0;
-    this.selection = new Selection(this);
     /** The ID of vizor's event log; empty if unknown. */
     this.run = "";
     this.onChange = () => {};
@@ -131,8 +127,6 @@ export class Timeline {
       this.#setRun(String(message.run ?? ""));
     }
     if (message.type === "story") {
-      // Cached incidents may belong to a different event log.
-      if (!this.received) this.incidents = [];
       this.update(message);
       this.onChange();
     }
@@ -142,29 +136,31 @@ export class Timeline {
   #setRun(run) {
     const changed = this.run !== "" && run !== this.run;
     this.run = run;
-    if (!changed) return;
-    this.incidents = [];
-    this.moments = [];
-    this.onLogChange();
+    if (changed) this.onLogChange();
   }
 
   /**
    * Merges a timeline that was fetched over HTTP. If the stream has meanwhile delivered a newer
-   * update, only the missing incidents and moments are added.
+   * update, only what is missing is added.
    * @param {Partial<Timeline>} full
    */
   mergeFetched(full) {
     if (!this.received || !this.now || (full.now?.at ?? 0) > this.now.at) return this.replace(full);
     const known = new Set(this.incidents.map(({ id }) => id));
+    const { leaders, healthy_periods } = this;
     this.update({
       incidents: full.incidents?.filter(({ id }) => !known.has(id)),
       moments: full.moments,
+      leaders: full.leaders,
+      healthy_periods: full.healthy_periods,
     });
+    this.update({ leaders, healthy_periods });
     this.onChange();
   }
 
   /**
-   * Applies a delta. Incidents and moments are merged; any other field that is present is replaced.
+   * Applies a delta. Incidents and moments are merged, and the periods before the delta's first
+   * leader are kept; any other field that is present is replaced.
    * @param {Partial<Timeline> & {gone?: string[]}} delta `gone` lists the IDs of removed incidents.
    */
   update({ members, now, findings, leaders, healthy_periods, incidents, moments, gone = [] }) {
@@ -175,10 +171,17 @@ export class Timeline {
       this.now = { ...now, title: now.title ?? [], states: now.states ?? [] };
       this.clockOffset = now.at - Date.now() * 1000;
     }
+    const start = leaders?.[0]?.from ?? -Infinity;
     if (leaders) {
-      this.leaders = leaders.map((period) => ({ ...period, leader: period.leader || null }));
+      const named = leaders.map((period) => ({ ...period, leader: period.leader || null }));
+      const earlier = this.leaders.filter(({ from }) => from < start);
+      this.leaders = [...earlier.slice(-MOMENTS_MAX), ...named];
     }
-    if (healthy_periods) this.healthy_periods = healthy_periods;
+    if (healthy_periods) {
+      const end = Math.min(start, healthy_periods.at(-1)?.from ?? start);
+      const earlier = this.healthy_periods.filter(({ to }) => to < end);
+      this.healthy_periods = [...healthy_periods, ...earlier.slice(0, INCIDENTS_MAX)];
+    }
     if (moments?.length) {
       const byTime = new Map([...this.moments, ...moments].map((moment) => [moment.at, moment]));
       this.moments = [...byTime.values()].sort((a, b) => a.at - b.at).slice(-MOMENTS_MAX);
@@ -213,15 +216,26 @@ export class Timeline {
     this.onChange();
   }
 
+  /**
+   * Shows a file instead of vizor's stream.
+   * @param {string} name
+   * @param {Partial<Timeline>} [full] Its timeline, if it has one.
+   */
+  showFile(name, full = {}) {
+    this.phase = { name: "file", since: Date.now(), retryAt: 0, why: name };
+    this.replace(full, name);
+  }
+
   /** True unless the timeline comes from a file or a finished recording. */
   get live() {
     return this.source === "" && !this.vizor.isRecording;
   }
 
-  /** vizor's current time in µs, or the end of the timeline if it is not live. */
+  /** vizor's current time in µs, or the end of the timeline if vizor does not continue it. */
   get clock() {
     const last = this.now?.at ?? this.incidents[0]?.from ?? 0;
-    return this.live ? Date.now() * 1000 + this.clockOffset : last;
+    const isRunning = this.live && ["connecting", "live"].includes(this.phase.name);
+    return isRunning ? Date.now() * 1000 + this.clockOffset : last;
   }
 
   /**

@@ -1,15 +1,16 @@
-// Tests the advanced views on a recording of five real nodes: links, stepping, causes, dropped
+// Tests the views of events on a recording of five real nodes: links, stepping, causes, dropped
 // files, and accessibility in every theme and size. Screenshots go to build/ui.
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
-import { VIEWS } from "../../../../viz/ui/core/view_registry.js";
 import { recordedText } from "../recorded.mjs";
 import { axeViolations } from "./axe.mjs";
 import { ARTIFACTS, EVENTS } from "./browser.mjs";
 import { withRecording } from "./fixtures.mjs";
 import { drop, showView, until, waitForCursor, waitForText } from "./helpers.mjs";
+
+const VIEWS = ["overview", "events", "checks", "metrics"];
 
 test("a link restores the cursor position in every view", async () => {
   await withRecording(
@@ -30,7 +31,7 @@ test("a link restores the cursor position in every view", async () => {
         await page.screenshot({ path: join(ARTIFACTS, `${name}-dark.png`) });
       }
       await until("put the view in the URL", () =>
-        page.evaluate(() => location.hash.startsWith("#at=node0/1/1051&n=2420&view=metrics")),
+        /#view=metrics&.*at=node0\/1\/1051&n=2420/.test(page.url()),
       );
       await showView(page, "events");
       await waitForText(page, "vizor-inspector", /node0 truncates entries 15 to 17/);
@@ -122,7 +123,7 @@ test("an exported recording can be opened by dropping it", async () => {
   await withRecording(
     async ({ page }) => {
       await drop(page, ["run.ndjson", `${recordedText()}no event\n`]);
-      await until("show the file", async () => /File/.test(await page.textContent("#connection")));
+      await waitForText(page, "#source", /^run\.ndjson$/);
       await until("report the invalid line", async () =>
         /run.ndjson: 3300 events; invalid lines: 1, first at line 3301/.test(
           await page.textContent("#banner-text"),
