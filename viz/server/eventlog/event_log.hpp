@@ -83,7 +83,7 @@ class EventLog {
 
   // Builds the incident timeline (elections, outages, current health) as of `now_us`. After
   // finish_replay(), ignores `now_us` and returns the timeline as of the end of the recording.
-  // It has the newest `count` incidents, and takes time in proportion to that number.
+  // The result has the newest `count` incidents, and the time taken depends on that number.
   timeline::Timeline timeline(std::int64_t now_us,
                               std::size_t count = timeline::incidents_max) const;
 

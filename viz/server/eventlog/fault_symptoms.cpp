@@ -51,7 +51,7 @@ class FaultSymptoms::Filter {
   }
 
   // A delay prolongs the silence of a link beyond the end of a partition, which the member has
-  // forgotten by then. The whole silence would look like a real partition.
+  // stopped reporting. The whole silence would look like a real partition.
   void remove_past_silence() {
     for (health::PeerMetrics& peer : report_.peers) {
       bool is_delayed = false;
@@ -175,7 +175,7 @@ FaultSymptoms::Member& FaultSymptoms::member_of(const health::MemberReport& repo
 }
 
 // The announcement of a fault can arrive after the election that it provoked, so the elections are
-// judged anew for each report.
+// classified again for each report.
 void FaultSymptoms::remove_from(health::MemberReport& report,
                                 std::int64_t at_us,
                                 const Injections& injections) {

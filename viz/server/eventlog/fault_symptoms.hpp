@@ -37,9 +37,9 @@ class FaultSymptoms {
   static constexpr std::size_t terms_max = 1000;
 
   struct Symptom {
-    std::int64_t extent = 0;     // It grows with each occurrence.
-    std::int64_t latest_us = 0;  // When it first had that extent.
-    bool is_real = false;        // It has occurred without a fault.
+    std::int64_t extent = 0;     // A measure that grows with each occurrence.
+    std::int64_t latest_us = 0;  // The time of the latest occurrence.
+    bool is_real = false;        // The symptom has occurred without a fault.
   };
 
   using Symptoms = std::map<std::string, Symptom>;
@@ -48,8 +48,8 @@ class FaultSymptoms {
   struct Member {
     std::int64_t reported_us = 0;
     std::int64_t uptime_us = 0;
-    std::int64_t leader_term = 0;  // The latest term in which it knew a leader.
-    // When it learned of the leader of each later term, within health::election_window_us.
+    std::int64_t leader_term = 0;  // The latest term in which the member knew a leader.
+    // When the member learned of the leader of each later term, within health::election_window_us.
     std::map<std::uint64_t, std::int64_t> elections{};
     Symptoms symptoms{};
   };

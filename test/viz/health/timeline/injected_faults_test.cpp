@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-// Tests how the timeline tells of injected faults that overlap.
+// Tests how the timeline reports injected faults that overlap.
 
 namespace graftd::viz::timeline {
 namespace {
