@@ -193,7 +193,10 @@ const IMPLIED = {
     needles: (value) => [{ late: '"late":true', gap: '"trace.gap"' }[value] ?? ""],
   },
   time: { test: (value) => (row) => timeOfDay(row.time).startsWith(value), needles: () => [""] },
-  text: { test: (value) => containing(escapeRegExp(value)), needles: (value) => [inJson(value)] },
+  text: {
+    test: (value) => containing(escapeRegExp(value)),
+    needles: (value) => [inJson(value).replaceAll("=", "\n")],
+  },
   // The term may be only a part of the write, if the key or the value contains spaces.
   write: {
     test: (value) => {
@@ -238,11 +241,11 @@ function anyOf(tests) {
 // ---- parsing ----
 
 const FIELD = new RegExp(`(${Object.keys(NAMED).join("|")})(>=|<=|[:<>])`, "i").source;
-const NAMED_TERM = new RegExp(`^${FIELD}((?:"[^"]*"?|[^"=])*)$`, "i");
-const TOKEN = new RegExp(
-  String.raw`-?(?:${FIELD}(?:"[^"]*"?|[^\s"=])*(?!\S|\s+=)|"[^"]*"?|[^\s=]+\s+=\s*\S*|\S+)`,
-  "gi",
-);
+const QUOTED = '"[^"]*(?:"|$)';
+const NAMED_TERM = new RegExp(`^${FIELD}((?:${QUOTED}|[^"=])*)$`, "i");
+/** A field with its values, or a phrase in quotes. Before "=", either is the key of a write. */
+const WHOLE = String.raw`(?:${FIELD}(?:${QUOTED}|[^\s"=])*|${QUOTED})(?!\S|\s+=)`;
+const TOKEN = new RegExp(String.raw`-?(?:${WHOLE}|[^\s=]+\s+=\s*\S*|\S+)`, "gi");
 /** A time of day or its start, or a time as the table shows it for a clock without a date. */
 const TIME = /^(\d?\d:\d\d(:(\d(\d(\.\d{0,4})?)?)?)?|\d+\.\d{4})$/;
 
@@ -262,7 +265,7 @@ function parseTerm(token) {
   if (/^T\d+$/.test(token)) return term("term", token.slice(1));
   if (TIME.test(token)) return term("time", token.replace(/^\d:/, "0$&"));
   if (/^[\da-f]{16}$/i.test(token)) return term("id");
-  const text = token.replace(/^"|"$/g, (quote) => (token.startsWith('"') ? "" : quote));
+  const text = token.replace(/^"([^"]*)"?$/, "$1");
   const write = text.replace(/^([^=]*?)\s+=\s*/, "$1=");
   return write.indexOf("=") > 0 ? term("write", write) : term("text", text);
 }

@@ -144,7 +144,7 @@ async function firstNotBefore(us, { from, to }) {
 }
 
 /**
- * Returns the periods between `begin` and `end` whose displayed times start with `text`, all in µs.
+ * Returns the periods in [begin, end] whose displayed times start with `text`, all in µs.
  * @param {string} text
  * @param {number} begin
  * @param {number} end

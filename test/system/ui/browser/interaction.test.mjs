@@ -417,7 +417,7 @@ test("the UI reports a lost connection, stays usable and resumes afterward", asy
       ),
     );
     await waitForText(page, "#connection", /Disconnected/);
-    await waitForText(page, "vizor-now", /The last known state.* node0 is the leader/);
+    await waitForText(page, "#headline", /^vizor is unreachable/);
     await setFilter(page, "type:commit");
     assert.ok((await rowsOf(page)).length > 5);
     await setFilter(page, "-hb");

@@ -64,9 +64,10 @@ async function withReplay(run) {
 test("the search box finds events that are not loaded, live and in a file", { skip }, async () => {
   await withReplay(async ({ page }) => {
     const events = recordedEvents();
+    const firstLoaded = Number(await page.getAttribute(".slider", "aria-valuemin"));
     const search = async (text, matches) => {
       const wanted = events.filter(matches).map(({ n }) => n);
-      assert.ok(wanted[0] < 1000, `${text}: ${wanted}`);
+      assert.ok(wanted.length > 0, text);
       await page.fill("#filter", text);
       const summary = new RegExp(`^${wanted.length} found in all 3,300 events$`);
       await waitForText(page, "#events-summary", summary);
@@ -81,7 +82,8 @@ test("the search box finds events that are not loaded, live and in a file", { sk
       [d, d.entries, d.keys].flat().some((of) => of?.key === key && of.val === val);
     await page.keyboard.press("/");
     await search(`${key}=${val}`, isWrite);
-    const { at } = events.find(({ d }) => d.hb);
+    const { at, n } = events.find(({ d }) => d.hb);
+    assert.ok(Math.max(n, ELECTIONS[0].n) < firstLoaded);
     await search(timeOfDay(at), (event) => timeOfDay(event.at) === timeOfDay(at));
     const elections = await search("type:role LEADS", (event) =>
       ELECTIONS.some(({ n }) => n === event.n),
@@ -109,10 +111,19 @@ test("a full tab drops events, and search and links still find them", { skip }, 
   const begin = Date.now() * 1000;
   const slider = async (name) => Number(await page.getAttribute(".slider", `aria-value${name}`));
   let sent = 0;
+  // Event 600 is a transaction, whose description does not have the value.
+  const keys = [
+    { key: "a", val: "1" },
+    { key: 'Zürich "1"', val: "2" },
+  ];
+  const withWrite = (lines) =>
+    lines.replace(/^.*"node":"n0","inc":1,"seq":201,.*$/m, (line) =>
+      JSON.stringify({ ...JSON.parse(line), type: "txn.apply", d: { keys, changed: 2 } }),
+    );
   // Waits for each batch, because vizor would skip events for a tab that lags behind.
   const sendUpTo = async (end) => {
     while (sent < end) {
-      await vizor.ingest(idleLines(sent, 2500, begin));
+      await vizor.ingest(withWrite(idleLines(sent, 2500, begin)));
       sent += 2500;
       await until(`receive ${sent} events`, async () => (await slider("max")) === sent - 1);
     }
@@ -122,6 +133,9 @@ test("a full tab drops events, and search and links still find them", { skip }, 
   try {
     await sendUpTo(ROWS_MAX + 5000);
     assert.ok((await slider("min")) > 5000);
+    await page.fill("#filter", 'Zürich "1"=2');
+    await waitForText(page, "#events-summary", /^1 found in all 105,000 events$/);
+    assert.equal((await rowsOf(page))[0].n, 600);
     await page.click("#heartbeats");
     await page.fill("#filter", timeOfDay(begin + 300 * INTERVAL_US));
     await page.press("#filter", "Enter");

@@ -107,6 +107,7 @@ test("a write is found as the Overview spells it, whatever its key and value", (
     ["my key", "two words"],
     ["cfg", '{"a": "b\\c"}'],
     ["Zürich", "東京"],
+    ['say "hi"', "2"],
     ["rule", "a = b"],
     ["14:56", "T3"],
   ];
@@ -131,6 +132,7 @@ test("a write is found as the Overview spells it, whatever its key and value", (
   for (const text of ["x=", "x =", "x=2*", "x=2…"]) {
     assert.deepEqual(matches(text, events), [0, 1, 2, 3, 4, 5], text);
   }
+  assert.deepEqual(matches("=bob", events), [9, 10, 11]);
   assert.deepEqual(matches("x = 2 type:log", events), [1]);
 });
 

@@ -77,7 +77,7 @@ function emptyMessage() {
 }
 
 /**
- * Keeps the scroll bar and the table's position in step. Returns the handlers of the scroller.
+ * Keeps the scroll bar and the table's position in step. Returns the handler of scroll events.
  * @param {{current: HTMLElement|null}} ref
  */
 function useScrolling(ref) {
@@ -91,41 +91,38 @@ function useScrolling(ref) {
     }
     table.settle();
   });
-  // The click follows the release within the same task, and so before the next frame.
-  const release = () => (table.isPressed = false);
-  return {
-    onScroll() {
-      const { scrollTop = 0, clientHeight } = ref.current ?? {};
-      if (Math.abs(scrollTop - lastTop.current) < 1) return;
-      lastTop.current = scrollTop;
-      // After a resize, the browser has scrolled and not the user.
-      if (clientHeight === viewport.heightPx) table.scrolledTo(scrollTop);
-      redraw({});
-    },
-    onPointerDown: () => (table.isPressed = true),
-    onPointerUp: release,
-    onPointerCancel: release,
-    onPointerLeave: release,
+  // Freeze before the wheel moves the table, because a new event could move it back first. Preact's
+  // listeners are not passive, and would make scrolling wait for the main thread.
+  useLayoutEffect(() => {
+    const onWheel = (/** @type {WheelEvent} */ { deltaY }) => {
+      if (deltaY < 0 && viewport.yMax > 0) table.freeze();
+    };
+    ref.current?.addEventListener("wheel", onWheel, { passive: true });
+  }, []);
+  return () => {
+    const { scrollTop = 0, clientHeight } = ref.current ?? {};
+    if (Math.abs(scrollTop - lastTop.current) < 1) return;
+    lastTop.current = scrollTop;
+    // After a resize, the browser has scrolled and not the user.
+    if (clientHeight === viewport.heightPx) table.scrolledTo(scrollTop);
+    redraw({});
   };
 }
 
-/** Freezes the table before the wheel moves it, because a new event could move it back first. */
-function useWheel(/** @type {{current: HTMLElement|null}} */ ref) {
-  useLayoutEffect(() => {
-    const onWheel = (/** @type {WheelEvent} */ { deltaY }) => {
-      if (deltaY < 0 && table.viewport.yMax > 0) table.freeze();
-    };
-    // Preact's listeners are not passive, and would make scrolling wait for the main thread.
-    ref.current?.addEventListener("wheel", onWheel, { passive: true });
-  }, [ref]);
-}
+// The click follows the release within the same task, and so before the next frame.
+const release = () => (table.isPressed = false);
+const PRESS_HANDLERS = {
+  onPointerDown: (/** @type {PointerEvent} */ { button }) => (table.isPressed = button === 0),
+  onPointerUp: release,
+  onPointerCancel: release,
+  onPointerLeave: release,
+};
 
 export function Table() {
   const { viewport, rows, openRow } = table;
   const ref = useRef(/** @type {HTMLDivElement|null} */ (null));
   const { width, height } = useSize(ref);
-  const handlers = useScrolling(ref);
-  useWheel(ref);
+  const onScroll = useScrolling(ref);
   const details = useMemo(() => openRow && detailsOf(openRow.event), [openRow?.event]);
   const isTall = innerWidth < TALL_BELOW_PX;
   viewport.heightPx = height;
@@ -147,7 +144,7 @@ export function Table() {
   const lanes = columns.names.map(() => h("span", {}));
   const layer = h(
     "div",
-    { class: "layer", role: "presentation", style },
+    { class: "layer", role: "presentation", style, ...PRESS_HANDLERS },
     h("div", { class: "lanes", "aria-hidden": true }, lanes),
     emptyMessage(),
     details &&
@@ -177,7 +174,7 @@ export function Table() {
     h("div", { class: "row head", role: "row" }, heads),
     h(
       "div",
-      { ref, class: "scroller", role: "rowgroup", tabIndex: 0, ...handlers },
+      { ref, class: "scroller", role: "rowgroup", tabIndex: 0, onScroll },
       layer,
       h("div", { class: "spacer", style: { height: `${viewport.total}px` } }),
     ),
