@@ -24,7 +24,7 @@ def read(path):
 def make_notices(version, emscripten):
     sections = re.split(r"\n(?=\S)", read(REPOSITORY / "container/debian/copyright"))
     texts = [next(each for each in sections if each.startswith(name))
-             for name in ("Boost", "fmt", "xxHash", "Preact")]
+             for name in ("Boost", "fmt", "xxHash", "Preact", "uPlot")]
     for name, path in (("Emscripten", "LICENSE"), ("musl", "system/lib/libc/musl/COPYRIGHT"),
                        ("libc++, libc++abi and compiler-rt", "system/lib/libcxx/LICENSE.TXT")):
         texts.append(f"{name}\n\n{read(emscripten / path)}")

@@ -119,29 +119,37 @@ test("a button ends only its own fault, also in a split", { skip }, async (t) =>
   await press(page, "Heal");
 });
 
-test("a double click runs one command, and the menu stays above the logs", { skip }, async (t) => {
-  const page = await open(t);
-  const sent = [];
-  page.on("request", (request) => {
-    if (request.url().endsWith("/api/command")) sent.push(request.postDataJSON().action);
-  });
-  await page.click('[data-node="node0"]');
-  await page.dblclick('[data-do="kill"]');
-  // The second click of a slow double click arrives when the button has become its opposite.
-  await page.hover('[data-do="restart"]');
-  await page.mouse.down({ clickCount: 2 });
-  await page.mouse.up({ clickCount: 2 });
-  const isOnTop = await page.$eval(".node-menu", (menu) => {
-    const { right, top, bottom } = menu.getBoundingClientRect();
-    return menu.contains(document.elementFromPoint(right - 2, (top + bottom) / 2));
-  });
-  assert.ok(isOnTop);
-  assert.deepEqual(sent, ["kill"]);
-  await page.dblclick('[data-do="restart"]');
-  await waitUntilHealthy(page);
-  await page.waitForSelector("#outcome.level-ok", { state: "attached" });
-  assert.deepEqual(sent, ["kill", "restart"]);
-});
+test(
+  "a double click runs one command, and the menu stays in place and on top",
+  { skip },
+  async (t) => {
+    const page = await open(t);
+    const sent = [];
+    page.on("request", (request) => {
+      if (request.url().endsWith("/api/command")) sent.push(request.postDataJSON().action);
+    });
+    await page.click('[data-node="node0"]');
+    const position = () => page.$eval(".node-menu", (menu) => [menu.offsetLeft, menu.offsetTop]);
+    await page.waitForSelector(".node-menu");
+    const opened = await position();
+    await page.dblclick('[data-do="kill"]');
+    // The second click of a slow double click arrives when the button has become its opposite.
+    await page.hover('[data-do="restart"]');
+    await page.mouse.down({ clickCount: 2 });
+    await page.mouse.up({ clickCount: 2 });
+    const isOnTop = await page.$eval(".node-menu", (menu) => {
+      const { right, top, bottom } = menu.getBoundingClientRect();
+      return menu.contains(document.elementFromPoint(right - 2, (top + bottom) / 2));
+    });
+    assert.ok(isOnTop);
+    assert.deepEqual(await position(), opened);
+    assert.deepEqual(sent, ["kill"]);
+    await page.dblclick('[data-do="restart"]');
+    await waitUntilHealthy(page);
+    await page.waitForSelector("#outcome.level-ok", { state: "attached" });
+    assert.deepEqual(sent, ["kill", "restart"]);
+  },
+);
 
 test("without the connection, no command or write is offered", { skip }, async (t) => {
   const page = await open(t);

@@ -6,7 +6,7 @@ import { useSize } from "../../core/paint.js";
 import { isHalted } from "../../core/roles.js";
 import { sanitize } from "../../core/sanitize.js";
 import { mayCommand, mayWrite, store, timeline } from "../../core/shell.js";
-import { formatCount } from "../../core/time.js";
+import { clamp, formatCount } from "../../core/time.js";
 import { useDocumentEvent } from "../stage/parts.js";
 import { commandButton, requestForm } from "./controls.js";
 
@@ -23,13 +23,16 @@ import { commandButton, requestForm } from "./controls.js";
 export function NodeMenu({ name, node: { vote, commit }, layout, onClose }) {
   const ref = useRef(/** @type {HTMLDivElement|null} */ (null));
   const size = useSize(ref);
-  const { x, y } = useMemo(() => layout.placeBeside(name, size), [layout, name, size]);
+  // A button's new label changes the size, which must not move the menu from under the pointer.
+  const openedSize = useMemo(() => size, [size.width > 0, layout.size.width, layout.zoom]);
+  const { x, y } = useMemo(() => layout.placeBeside(name, openedSize), [layout, openedSize]);
+  const left = layout.isWide ? x : clamp(x, 0, layout.size.width - size.width);
   useDocumentEvent("pointerdown", ({ target }) => {
     if (target instanceof Element && !target.closest(".ring-node, .node-menu")) onClose();
   });
   const choice = vote ? `voted for ${vote === name ? "itself" : sanitize(vote, 14)} · ` : "";
   const facts = muted(`${choice}commit index ${formatCount(commit)}`);
-  const style = { left: `${x}px`, top: `${y}px` };
+  const style = { left: `${left}px`, top: `${y}px` };
   return h(
     "div",
     { ref, class: "node-menu", role: "group", "aria-label": sanitize(name, 24), style },

@@ -54,7 +54,7 @@ export function SpaceTime({ state }) {
   const { start, span } = timeWindow();
   const content = exchange
     ? [exchange, titleOf(exchange), events.length]
-    : [start, span, Math.min(end, journal.atTime(start + span) + 1)];
+    : [start, span, store.cursorAt, Math.min(end, journal.atTime(start + span) + 1)];
   const drawing = useMemo(() => {
     if (exchange) return drawExchange(exchange, events, lanes.names);
     return journal.end > 0 && Number.isFinite(start)
