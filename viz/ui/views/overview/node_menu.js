@@ -10,6 +10,9 @@ import { clamp, formatCount } from "../../core/time.js";
 import { useDocumentEvent } from "../stage/parts.js";
 import { commandButton, requestForm } from "./controls.js";
 
+/** The space between the window's left edge and the ring, and a gap on the right. */
+const MARGINS_PX = 28;
+
 /** @typedef {import("../../core/html.js").Children} Children */
 /**
  * @typedef {object} Props
@@ -26,7 +29,8 @@ export function NodeMenu({ name, node: { vote, commit }, layout, onClose }) {
   // A button's new label changes the size, which must not move the menu from under the pointer.
   const openedSize = useMemo(() => size, [size.width > 0, layout.size.width, layout.zoom]);
   const { x, y } = useMemo(() => layout.placeBeside(name, openedSize), [layout, openedSize]);
-  const left = layout.isWide ? x : clamp(x, 0, layout.size.width - size.width);
+  // The menu may grow over the logs, but not out of a window in which those are below the ring.
+  const left = clamp(x, 0, Math.max(innerWidth - MARGINS_PX - size.width, 0));
   useDocumentEvent("pointerdown", ({ target }) => {
     if (target instanceof Element && !target.closest(".ring-node, .node-menu")) onClose();
   });
