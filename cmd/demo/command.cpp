@@ -6,7 +6,7 @@
 #include "cmd/cli/system/system_info.hpp"
 #include "cmd/cli/terminal/quoting.hpp"
 #include "cmd/demo/program.hpp"
-#include "cmd/demo/rounds/runner.hpp"
+#include "cmd/demo/run_rounds.hpp"
 #include "cmd/subcommands.hpp"
 
 #include <fmt/format.h>

@@ -18,13 +18,13 @@
 // `graftd demo` runs a disposable cluster on loopback: one child process for each node, and the web
 // UI in the demo's own process.
 //
-//   command.cpp  the flags, and the instructions for the user
-//   program.hpp  the user's program and its environment
-//   rounds/      -faults, which runs that program once under each fault toward clients
-//   demo.hpp     the nodes together with the web UI
-//   nodes.hpp    the child processes and their directory
-//   ports.hpp    the reservation that keeps a killed node's ports for its restart
-//   signals.hpp  the signals that the demo waits for
+//   command.cpp     the flags, and the instructions for the user
+//   program.hpp     the user's program and its environment
+//   run_rounds.hpp  -faults, which runs that program under each fault toward clients; see rounds/
+//   demo.hpp        the nodes together with the web UI
+//   nodes.hpp       the child processes and their directory
+//   ports.hpp       the reservation that keeps a killed node's ports for its restart
+//   signals.hpp     the signals that the demo waits for
 //
 // The web UI runs `graftd chaos` commands, as any vizor with -allow-chaos does, but their signals
 // go only to the process IDs that Nodes holds. In a shell, only `chaos restart` needs the demo, and

@@ -10,9 +10,10 @@
 // broken watch could miss.
 //
 //   round.hpp    the rounds, each with the rule that programs must follow
-//   runner.hpp   starts a cluster for each round, injects its fault and runs the program
 //   history.hpp  learns from the events of the nodes what the fault did to the program
 //   report.hpp   the text for the terminal
+//
+// cmd/demo/run_rounds.hpp starts a cluster for each round, injects its fault and runs the program.
 
 namespace graftd::demo {
 

@@ -1,4 +1,4 @@
-#include "cmd/demo/rounds/runner.hpp"
+#include "cmd/demo/run_rounds.hpp"
 
 #include "cmd/chaos/chaos.hpp"
 #include "cmd/chaos/system_host.hpp"
