@@ -17,8 +17,12 @@ export async function axeViolations(page) {
     await session.send("Runtime.evaluate", { expression: await readFile(AXE, "utf8") });
   }
   return page.evaluate(async (tags) => {
+    // axe would count a control that is partly scrolled under the time bar as too small.
+    const bar = document.querySelector(".timeline");
+    bar?.style.setProperty("position", "static");
     // axe preloads an imported style sheet into an inline style, which the CSP blocks.
     const result = await globalThis.axe.run(document, { runOnly: tags, preload: false });
+    bar?.style.removeProperty("position");
     return result.violations.flatMap((violation) =>
       violation.nodes.map((node) =>
         `${violation.id}: ${node.target.join(" ")} ${node.failureSummary}`.slice(0, 400),

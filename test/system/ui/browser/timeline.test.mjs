@@ -75,8 +75,6 @@ const STATES = {
   words: renamed(partition, ["alexandria", "constantinople", "samarkand"]),
   degraded: withDown(withMembers(idle, 60), 12, 25),
 };
-// The time bar covers whatever is scrolled under it, which axe would count as too small a target.
-const WITHOUT_SCROLLING = { width: 1600, height: 2000 };
 const DARK = ["idle", "partition", "slow_disk", "nothing"];
 
 test("all text is readable at every width and in every state, even with a wide font", async () => {
@@ -130,7 +128,6 @@ test("with dozens of nodes down only a few are named, and no word breaks at any 
 test("axe reports no violations in any state, in the light and dark themes", async () => {
   for (const [name, timeline] of Object.entries(STATES)) {
     await withTimeline(timeline, async ({ page }) => {
-      await page.setViewportSize(WITHOUT_SCROLLING);
       for (const colorScheme of DARK.includes(name) ? ["light", "dark"] : ["light"]) {
         await page.emulateMedia({ colorScheme });
         assert.deepEqual(await axeViolations(page), [], `${name}, ${colorScheme}`);
@@ -318,7 +315,7 @@ test("a replayed recording is shown in the past tense", async () => {
       await page.click('#tabs [data-view="checks"]');
       await waitForText(page, "vizor-checks", /one vote a term/);
     },
-    { recorded: true, events: true, checks, viewport: WITHOUT_SCROLLING },
+    { recorded: true, events: true, checks },
   );
 });
 
