@@ -52,16 +52,23 @@ import { completeAddress, followAddress, startAfresh } from "./views/frame/addre
 import { runAction } from "./views/frame/commands.js";
 import { exportedLink, isExport, openRecording, showExport } from "./views/frame/files.js";
 import { Frame } from "./views/frame/frame.js";
+import { tabTitle } from "./views/frame/headline.js";
 
 /** The page is drawn at least this often, which keeps ages and rates current. */
 const TICK_MS = 500;
 
 const root = /** @type {HTMLElement} */ (document.getElementById("page"));
 
+function showTitle() {
+  const title = tabTitle();
+  if (document.title !== title) document.title = title;
+}
+
 function draw() {
   completeAddress();
   void store.loadMoment();
   render(h(Frame, {}), root);
+  showTitle();
 }
 
 async function fetchTimeline() {
@@ -75,7 +82,10 @@ page.changed = (streamed = false) => scheduler.request(!streamed);
 timeline.onChange = () => page.changed(true);
 timeline.onLogChange = startAfresh;
 store.onNewCluster = startAfresh;
-setInterval(() => page.changed(true), TICK_MS);
+setInterval(() => {
+  page.changed(true);
+  if (document.hidden) showTitle(); // A hidden tab gets no frames.
+}, TICK_MS);
 
 initTheme();
 followAddress(exportedLink);

@@ -178,9 +178,10 @@ class Testimony {
       return std::ranges::count_if(
           voting, [&](const std::string& id) { return has_standing(verdict.members.at(id)); });
     };
+    const auto absent = count_voters(is_absent);
+    const auto delayed = count_voters([](Standing each) { return each == Standing::delayed; });
     verdict.needs_delayed_voter =
-        2 * count_voters(is_absent) >= std::ssize(voting) &&
-        count_voters([](Standing standing) { return standing == Standing::delayed; }) > 0;
+        2 * absent >= std::ssize(voting) && 2 * (absent - delayed) < std::ssize(voting);
   }
 
   NameSet voters() const { return voters_known_to(*witness_); }

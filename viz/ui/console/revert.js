@@ -2,7 +2,8 @@
 // `graftd client revert` (viz/keys/revert). An archive is read-only, so it gets that command
 // instead.
 
-import { bdi, h, muted, scrollBox, useMemo, useState } from "../core/html.js";
+import { bdi, h, muted, scrollBox, useEffect, useMemo, useRef, useState } from "../core/html.js";
+import { notify } from "../core/shell.js";
 import { formatCount } from "../core/time.js";
 import { CopyButton } from "../views/copy.js";
 import { call, parseMoment, session, URL_PREFIX_MAX } from "./api.js";
@@ -122,21 +123,29 @@ async function readPlan({ operand, exact, namespace = "" }, text, flags) {
   return { ...plan, request: { ...request, present_revision: plan.present_revision } };
 }
 
+/** @param {{written: number, writes: number}} done */
+function outcomeText({ written, writes }) {
+  return `Reverted ${formatCount(written)} of ${formatCount(writes)} keys.`;
+}
+
 /**
  * Shows a plan with the only button that writes it, and then the outcome.
- * @param {{scope: Scope, text: string, flags: Flags}} props
+ * @param {{scope: Scope, text: string, flags: Flags, setWriting: (on: boolean) => void}} props
  */
-function Preview({ scope, text, flags }) {
+function Preview({ scope, text, flags, setWriting }) {
   const plan = useRead(() => readPlan(scope, text, flags), [], { isFixed: true });
   const [done, setDone] = useState(/** @type {any} */ (null));
-  if (done) {
-    const outcome = `Reverted ${formatCount(done.written)} of ${formatCount(done.writes)} keys.`;
-    return [h("p", { role: "status" }, outcome), h(Steps, { rows: done.rows })];
-  }
+  const isShown = useRef(true);
+  useEffect(() => () => void (isShown.current = false), []);
+  if (done) return [h("p", { role: "status" }, outcomeText(done)), h(Steps, { rows: done.rows })];
   return loaded(plan, ({ request, summary, rows, notes, writes }) => {
     const label = `Revert ${formatCount(writes)} ${writes === 1 ? "key" : "keys"}`;
     const submit = async () => {
-      setDone(await call("POST", "/vizor/revert", {}, JSON.stringify(request)));
+      setWriting(true);
+      const writing = call("POST", "/vizor/revert", {}, JSON.stringify(request));
+      const outcome = await writing.finally(() => setWriting(false));
+      if (isShown.current) setDone(outcome);
+      else notify(outcomeText(outcome));
       return false;
     };
     return [
@@ -156,6 +165,7 @@ function Planner({ scope, target }) {
   const [flags, setFlags] = useState(/** @type {Flags} */ ({}));
   /** Counts the previews of the form as it is now. */
   const [previews, setPreviews] = useState(target ? 1 : 0);
+  const [isWriting, setWriting] = useState(false);
   const onSubmit = (/** @type {Event} */ event) => {
     event.preventDefault();
     setPreviews(previews + 1);
@@ -171,7 +181,7 @@ function Planner({ scope, target }) {
   return [
     h(
       "form",
-      { onSubmit, onInput: () => setPreviews(0) },
+      { onSubmit, onInput: () => setPreviews(0), inert: isWriting },
       scopeTitle(scope),
       h("label", {}, "Back to a revision, a time, or an age such as 10m", input),
       !scope.exact && choice("deleted", flags, setFlags),
@@ -179,7 +189,7 @@ function Planner({ scope, target }) {
       choice("destructive", flags, setFlags),
       h("button", {}, "Preview"),
     ),
-    previews > 0 && h(Preview, { key: previews, scope, text, flags }),
+    previews > 0 && h(Preview, { key: previews, scope, text, flags, setWriting }),
   ];
 }
 

@@ -21,8 +21,9 @@ export function openDialog(title, draw, className = "") {
   page.changed();
 }
 
-export function isDialogOpen() {
-  return current !== null;
+/** @param {string} [title] Without it, any dialog counts. */
+export function isDialogOpen(title) {
+  return current !== null && (title ?? current.title) === current.title;
 }
 
 export function closeDialog() {

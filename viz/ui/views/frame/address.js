@@ -1,6 +1,6 @@
 // Makes the page follow the browser's address, and completes addresses that leave something open.
 
-import { closeDialog } from "../../core/dialogs.js";
+import { closeDialog, isDialogOpen } from "../../core/dialogs.js";
 import { translateLink } from "../../core/old_links.js";
 import { page } from "../../core/page.js";
 import { store, timeline } from "../../core/shell.js";
@@ -10,6 +10,7 @@ import { ARCHIVE_VIEWS, hasOnlyLogLines, showsArchive } from "./views.js";
 /** What an address without a fragment shows, unless vizor turns out to have a better view. */
 const HOME = "#view=health";
 const REPLACE = { replace: true };
+const DIALOG_POLL_MS = 200;
 
 /** @param {string} initial The fragment to open if the address has none. */
 export function followAddress(initial) {
@@ -42,9 +43,13 @@ export function completeAddress() {
   if (page.at === 0 && store.selected >= 0) store.select(store.selected, REPLACE);
 }
 
-/** Loads the page again, at the present of the same view. */
+/** Loads the page again, at the present of the same view, once no dialog holds any input. */
 export function startAfresh() {
-  page.open(`#view=${page.view}`);
+  if (isDialogOpen()) {
+    setTimeout(startAfresh, DIALOG_POLL_MS);
+    return;
+  }
+  page.open(page.href({ at: 0, fields: { incident: "" } }));
   history.replaceState(null, "", page.hash);
   location.reload();
 }

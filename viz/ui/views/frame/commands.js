@@ -69,7 +69,7 @@ const PAGE_ACTIONS = {
   escape,
   live: () => page.go({ at: 0 }),
   "copy-link": copyLink,
-  help: () => (isDialogOpen() ? closeDialog() : openHelp(shownView())),
+  help: () => (isDialogOpen("Help") ? closeDialog() : isDialogOpen() || openHelp(shownView())),
 };
 
 /** The actions of the views that have the time bar. @type {Record<string, () => unknown>} */

@@ -1,5 +1,6 @@
 // Opens recordings, and exports the newest events as NDJSON or as a page of their own.
 
+import { actions } from "../../core/actions.js";
 import { openDialog } from "../../core/dialogs.js";
 import { openEventLog, readRecording, toLines, toStandaloneHtml } from "../../core/files.js";
 import { h, muted, useState } from "../../core/html.js";
@@ -9,6 +10,7 @@ import { connection, notify, store, timeline } from "../../core/shell.js";
 import { FETCH_MAX, fetchEvents, fetchOk } from "../../core/source.js";
 import { formatCount } from "../../core/time.js";
 import { saveFile } from "../copy.js";
+import { shownView } from "./views.js";
 
 const EVENTS_MAX = 100_000;
 
@@ -17,7 +19,9 @@ const EVENTS_MAX = 100_000;
 const kept = keepInExport("frame", () => {
   const { members, now, findings, leaders, incidents, healthy_periods, moments } = timeline;
   const story = { members, now, findings, leaders, incidents, healthy_periods, moments };
-  return { link: page.hash, state: store.state, story };
+  // The console's views need the cluster, which an exported page does not have.
+  const link = page.href(shownView().kind === "console" ? { view: "health" } : {});
+  return { link, state: store.state, story };
 });
 
 /** True if this page is an exported file. */
@@ -43,6 +47,7 @@ export async function openRecording(files) {
   try {
     const file = await readRecording([...files]);
     connection.stop();
+    Object.assign(actions, { requests: [], command: null });
     timeline.file = file;
     timeline.showFile(file.name);
     page.go({ view: "overview", at: 0 });

@@ -1,14 +1,14 @@
 // The whole page: the header, the headline, the current view, the time bar and the dialogs.
 
 import { Dialogs } from "../../core/dialogs.js";
-import { h, useLayoutEffect } from "../../core/html.js";
+import { h } from "../../core/html.js";
 import { page } from "../../core/page.js";
 import { isLost, shownAt, store } from "../../core/shell.js";
 import { timeOfDay } from "../../core/time.js";
 import { Violations } from "../checks/checks.js";
 import { RecordingInput } from "./files.js";
 import { Banner, Header } from "./header.js";
-import { Announcer, Headline, shownSummary, titleText } from "./headline.js";
+import { Announcer, Headline, isAfterLastEvent, shownSummary, titleText } from "./headline.js";
 import { BackToNow, TimeBar } from "./time_bar.js";
 import { shownView } from "./views.js";
 
@@ -47,8 +47,8 @@ function PresentOnlyNote() {
 function contents({ name, kind, Component }) {
   const view = h(Component, {});
   if (kind === "console") return [store.isPast && h(PresentOnlyNote, {}), view];
-  // A link can name an event whose time is not known yet, or a time that has not come.
-  if (store.isPast && (shownAt() === 0 || shownAt() > store.endAt)) return null;
+  // A link can name an event whose time is not known yet.
+  if (store.isPast && (shownAt() === 0 || isAfterLastEvent())) return null;
   if (kind === "document") return h("div", { id: "story" }, view);
   const lacksEvents = store.status !== "ready" && ["overview", "events"].includes(name);
   return h(
@@ -65,16 +65,12 @@ export function Frame() {
   const view = shownView();
   const { name, kind } = view;
   const summary = shownSummary();
-  const title = `${summary.level && `${titleText(summary)} · `}graftd vizor`;
   // The views measure themselves in their own effects, which run before those of the frame.
   const { body } = document;
   if (body.dataset["view"] !== name) body.dataset["view"] = name;
   body.classList.toggle("fitted", kind === "panels");
   body.classList.toggle("at-event", page.event !== null);
   body.classList.toggle("sampled", kind === "panels" && isSampled());
-  useLayoutEffect(() => {
-    document.title = title;
-  }, [title]);
   const hint = "To view a recording of graftd events, drop it on this page.";
   return [
     h(Header, { view: name }),

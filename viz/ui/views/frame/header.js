@@ -1,6 +1,7 @@
 // The header, with the links to all views and the source of the data, and the banner below it.
 
 import { archiveHealth } from "../../console/archive_health.js";
+import { signOut } from "../../console/sign_in.js";
 import { h, icon, useLayoutEffect, useState } from "../../core/html.js";
 import { login, logOut } from "../../core/login.js";
 import { page } from "../../core/page.js";
@@ -101,7 +102,7 @@ function Menu({ view }) {
       }),
       !showsArchive() && tool("export", "Export", openExport),
       tool("open", "Open a recording", chooseRecording),
-      login.hasSession && h("button", { onClick: logOut }, "Log out"),
+      login.hasSession && h("button", { onClick: () => signOut().then(logOut) }, "Log out"),
       tool("theme", `Theme: ${themeName()}`, changeTheme),
       tool("help", "Help", () => runAction("help")),
     ),

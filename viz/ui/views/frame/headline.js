@@ -38,12 +38,23 @@ export function titleText({ title }) {
   return title.map(plainText).join(" ");
 }
 
+/** Returns true if the page's time has not come. The clock of an event's node can be ahead. */
+export function isAfterLastEvent() {
+  return page.at > store.endAt && store.selected < 0;
+}
+
+/** Returns the title of the browser's tab. */
+export function tabTitle() {
+  const summary = shownSummary();
+  return `${summary.level && `${titleText(summary)} · `}graftd vizor`;
+}
+
 /** Returns what the headline says. */
 export function shownSummary() {
   const summary = summaryOf(timeline, store.isPast ? shownAt() : 0);
   if (timeline.phase.name === "refused") return remark("Incompatible vizor version");
   if (store.isPast && shownAt() === 0) return remark("Looking for the linked event …");
-  if (summary && page.at > store.endAt) return remark("The linked time is after the last event.");
+  if (summary && isAfterLastEvent()) return remark("The linked time is after the last event.");
   if (summary && isLost() && !store.isPast) {
     return remark(
       timeline.vizor.isDemo ? "The demo has ended, or is unreachable." : "vizor is unreachable.",

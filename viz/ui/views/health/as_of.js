@@ -18,7 +18,11 @@ export function findingsAt(findings, at) {
   const begun = findings.filter(({ from }) => (from ?? 0) <= at);
   return begun.map((finding) => {
     const { episodes = [], from, to } = finding;
-    const [since, end] = episodes.findLast(([start]) => start <= at) ?? [from, to];
+    // vizor keeps only the latest episodes. What happened before them is unknown.
+    const [since, end] = episodes.findLast(([start]) => start <= at) ?? [
+      from,
+      episodes[0] ? from : to,
+    ];
     const isLatest = episodes.every(([start]) => start <= at);
     const ongoing = (isLatest && finding.ongoing) || at <= (end ?? 0);
     return { ...finding, ongoing, since, to: end, count: 0 };

@@ -24,8 +24,7 @@ function hintText() {
 }
 
 export function Client() {
-  // The requests do not belong to a recording that the user has opened.
-  const requests = timeline.file ? [] : actions.requestsAt(shownAt() || Infinity);
+  const requests = actions.requestsAt(shownAt() || Infinity);
   const rows = requests.map(({ text, outcome }, i) => requestRow(text, outcome, i));
   const form = mayWrite() && requestForm(store.latest?.leader ?? "", false);
   return h(
