@@ -73,6 +73,7 @@ async function fetchTimeline() {
 const scheduler = createScheduler(draw);
 page.changed = (streamed = false) => scheduler.request(!streamed);
 timeline.onChange = () => page.changed(true);
+timeline.onResume = fetchTimeline;
 timeline.onLogChange = startAfresh;
 store.onNewCluster = startAfresh;
 setInterval(() => page.changed(true), TICK_MS);

@@ -36,7 +36,7 @@ export class Connection {
     this.lostSince = 0;
     this.waiting = false;
     /** When the last message arrived in ms, or Infinity while none is expected. */
-    this.heardAt = Infinity;
+    this.receivedAt = Infinity;
   }
 
   connect() {
@@ -53,7 +53,7 @@ export class Connection {
     };
     socket.onmessage = (message) => {
       if (attempt !== this.attempt) return;
-      this.heardAt = this.deps.now();
+      this.receivedAt = this.deps.now();
       const parsed = this.#parse(message.data);
       if (parsed?.type === "welcome") {
         if (!this.#checkVersion(parsed)) return;
@@ -76,11 +76,11 @@ export class Connection {
   /** Gives up a connection that hangs. Browsers notice that only after minutes, or never. */
   async checkSilence() {
     const { attempt, socket, deps } = this;
-    if (!socket || deps.now() - this.heardAt < SILENCE_MS) return;
-    this.heardAt = Infinity;
+    if (!socket || deps.now() - this.receivedAt < SILENCE_MS) return;
+    this.receivedAt = Infinity;
     const responds = await deps.probe();
-    if (responds) this.heardAt = deps.now();
-    else if (this.heardAt === Infinity) {
+    if (responds) this.receivedAt = deps.now();
+    else if (this.receivedAt === Infinity) {
       this.#onClose(attempt);
       socket.close();
     }

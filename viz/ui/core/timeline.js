@@ -109,6 +109,8 @@ export class Timeline {
     /** The ID of vizor's event log; empty if unknown. */
     this.run = "";
     this.onChange = () => {};
+    /** Called after a reconnection. The stream does not repeat all that was missed. */
+    this.onResume = () => {};
     /** Called when vizor has started a new event log. */
     this.onLogChange = () => {};
   }
@@ -134,9 +136,11 @@ export class Timeline {
 
   /** @param {string} run */
   #setRun(run) {
-    const changed = this.run !== "" && run !== this.run;
+    const before = this.run;
     this.run = run;
-    if (changed) this.onLogChange();
+    if (before === "") return;
+    if (run === before) this.onResume();
+    else this.onLogChange();
   }
 
   /**

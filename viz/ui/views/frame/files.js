@@ -5,7 +5,7 @@ import { openEventLog, readRecording, toLines, toStandaloneHtml } from "../../co
 import { h, muted, useState } from "../../core/html.js";
 import { keepInExport, keptData } from "../../core/kept.js";
 import { page } from "../../core/page.js";
-import { connection, notify, store, timeline } from "../../core/shell.js";
+import { connection, isLost, notify, store, timeline } from "../../core/shell.js";
 import { FETCH_MAX, fetchEvents, fetchOk } from "../../core/source.js";
 import { formatCount } from "../../core/time.js";
 import { saveFile } from "../copy.js";
@@ -65,6 +65,7 @@ export function RecordingInput() {
 
 /** Returns the newest EVENTS_MAX events, whether or not they are loaded. */
 async function newestEvents() {
+  if (isLost()) throw new Error("an export needs the connection to vizor");
   const { end } = store.journal;
   /** @type {ClusterEvent[]} */
   const all = [];

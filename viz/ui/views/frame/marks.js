@@ -49,15 +49,16 @@ export function faultMarks(moments) {
  * @param {Store} store
  * @returns {Mark[]}
  */
-export function electionMarks({ journal, timeline: { leaders, moments, file } }) {
-  const times = file
-    ? journal.rows.filter(({ flags }) => flags & ELECTION).map(({ time }) => time)
-    : leaders
-        .filter(({ leader }) => leader !== null)
-        .map(({ from, to, leader }) => {
-          const first = moments.find((each) => each.at >= from && each.leader === leader);
-          return first && first.at <= to ? first.at : from;
-        });
+export function electionMarks({ journal, timeline: { leaders, moments } }) {
+  const times =
+    leaders.length === 0
+      ? journal.rows.filter(({ flags }) => flags & ELECTION).map(({ time }) => time)
+      : leaders
+          .filter(({ leader }) => leader !== null)
+          .map(({ from, to, leader }) => {
+            const first = moments.find((each) => each.at >= from && each.leader === leader);
+            return first && first.at <= to ? first.at : from;
+          });
   return times.map((at) => ({ at, icon: "crown" }));
 }
 
