@@ -2,7 +2,7 @@
 // elements. They lie in a layer that sticks to the viewport, while a spacer makes it scroll.
 
 import { adviceFor } from "../../core/filter.js";
-import { h, useLayoutEffect, useMemo, useRef, useState } from "../../core/html.js";
+import { h, useLayoutEffect, useMemo, useRef } from "../../core/html.js";
 import { page } from "../../core/page.js";
 import { useSize } from "../../core/paint.js";
 import { nodeNames } from "../../core/roles.js";
@@ -83,7 +83,6 @@ function emptyMessage() {
 function useScrolling(ref) {
   const { viewport } = table;
   const lastTop = useRef(0);
-  const [, redraw] = useState({});
   useLayoutEffect(() => {
     if (ref.current && Math.abs(viewport.y - lastTop.current) >= 1) {
       ref.current.scrollTop = viewport.y;
@@ -105,7 +104,7 @@ function useScrolling(ref) {
     lastTop.current = scrollTop;
     // After a resize, the browser has scrolled and not the user.
     if (clientHeight === viewport.heightPx) table.scrolledTo(scrollTop);
-    redraw({});
+    page.changed();
   };
 }
 
