@@ -135,8 +135,7 @@ function Speed() {
 function momentText() {
   const { journal, cursor, selected } = store;
   if (page.view === "events" && cursor >= 0) {
-    const place = `event ${formatCount(cursor + 1)} of ${formatCount(journal.end)}`;
-    return `${place} · ${timeOfDay(shownAt() || store.cursorAt)}`;
+    return `event ${formatCount(cursor)} · ${timeOfDay(shownAt() || store.cursorAt)}`;
   }
   if (shownAt() === 0) return "";
   return `${timeOfDay(shownAt())} ${sanitize(journal.row(selected)?.text ?? "", 120)}`;
