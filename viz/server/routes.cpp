@@ -172,6 +172,7 @@ std::span<const Route> all_routes() {
       Route{"/api/command", Permission::command, post, adapt_handler<&Impl::handle_command>},
       Route{"/api/status", Permission::view, get, adapt_handler<&Impl::handle_status>},
       Route{"/api/events", Permission::view, get, adapt_handler<&Impl::handle_events>},
+      Route{"/api/keyframes", Permission::view, get, adapt_handler<&Impl::handle_keyframes>},
       Route{"/api/checks", Permission::view, get, adapt_handler<&Impl::handle_checks>},
       Route{"/api/story", Permission::view, get, adapt_handler<&Impl::handle_timeline>},
       Route{"/api/members", Permission::view, get, adapt_handler<&Impl::handle_members>},
@@ -367,6 +368,20 @@ http::Response Server::Impl::handle_events(const http::Request& request) const {
     body += event;
   }
   return http::json_response(200, body + "]");
+}
+
+http::Response Server::Impl::handle_keyframes(const http::Request& request) const {
+  const std::optional<std::uint64_t> from = query_number(request, "from", 0);
+  if (!from) {
+    return http::json_error(400, "bad_request", "from must be an integer");
+  }
+  std::vector<std::string> items;
+  for (const eventlog::Journal::Keyframe& keyframe : event_log.journal().keyframes()) {
+    if (keyframe.number >= *from && keyframe.number - *from < events_max) {
+      items.push_back(fmt::format(R"({{"n":{},"state":{}}})", keyframe.number, keyframe.state));
+    }
+  }
+  return http::json_response(200, fmt::format("[{}]", fmt::join(items, ",")));
 }
 
 http::Response Server::Impl::handle_search(const http::Request& request) const {

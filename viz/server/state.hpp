@@ -121,6 +121,9 @@ struct Server::Impl : std::enable_shared_from_this<Impl> {
   // Handles GET /api/events: returns a JSON array of up to `n` journal events (default 1,000),
   // starting at event number `from` or at the oldest one still available.
   http::Response handle_events(const http::Request& request) const;
+  // Handles GET /api/keyframes: returns the cluster states that the journal has saved among the
+  // events of a full page of /api/events, each with the number of the event that follows it.
+  http::Response handle_keyframes(const http::Request& request) const;
   // Handles GET /api/search: returns the journal positions of up to `n` events that contain the
   // text `q`, and the position at which to continue. Searches forward from `from`, or backward if
   // `before` is given; `type` restricts a backward search to one event type. All of these names are

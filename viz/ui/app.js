@@ -90,6 +90,8 @@ setInterval(() => {
 
 initTheme();
 followAddress(exportedLink);
+// After this event, the browser restores the scroll position, which needs the view.
+addEventListener("popstate", draw);
 listenForKeys(runAction);
 addEventListener("dragover", (drag) => drag.preventDefault());
 addEventListener("drop", (drop) => {

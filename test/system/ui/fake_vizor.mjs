@@ -117,6 +117,7 @@ export class FakeVizor {
       this.fetched.push([from, count]);
       return send(200, "application/json", JSON.stringify(this.events.slice(from, from + count)));
     }
+    if (url.pathname === "/api/keyframes") return send(200, "application/json", "[]");
     if (url.pathname === "/api/stats") {
       const events = this.events.slice(Number(url.searchParams.get("from")));
       return send(

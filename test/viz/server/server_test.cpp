@@ -254,6 +254,18 @@ TEST_CASE("/api/events serves past events in pages of limited size") {
   CHECK(status_of(server.get("/api/nothing")) == 404);
 }
 
+TEST_CASE("/api/keyframes serves the cluster states within a page of events") {
+  const TestServer server;
+  server.post("/ingest", event_batch("node0", 1, 2100));
+  REQUIRE(wait_for_events(server, 2100));
+  const json::array keyframes = parse(body_of(server.get("/api/keyframes?from=1"))).as_array();
+  REQUIRE(keyframes.size() == 2);
+  CHECK(keyframes[0].at("n") == 1024);
+  CHECK(keyframes[1].at("state").at("nodes").as_object().contains("node0"));
+  CHECK(body_of(server.get("/api/keyframes?from=2049")).starts_with("[]"));
+  CHECK(status_of(server.get("/api/keyframes?from=x")) == 400);
+}
+
 TEST_CASE("/api/status, /metrics and /livez report the state of an idle server") {
   const TestServer server;
   CHECK(contains(body_of(server.get("/api/status")), "Nothing has happened here yet"));

@@ -5,12 +5,12 @@ import { ROWS_MAX } from "./journal.js";
 import { page } from "./page.js";
 import { PRESENT } from "./schema.js";
 import { findNewest } from "./search.js";
-import { FETCH_MAX, fetchEvents } from "./source.js";
+import { FETCH_MAX, fetchEvents, fetchKeyframes } from "./source.js";
 
 /** The number of events to load initially, if vizor has that many. */
 const FIRST_LOAD = 2000;
-/** The number of events to fetch at once around a position in the past. */
-const CONTEXT_EVENTS = 1000;
+/** The events to fetch on each side of a position in the past. One of them has a keyframe. */
+const CONTEXT_EVENTS = 1024;
 /** After a failed request, automatic loading waits this long. */
 const LOAD_RETRY_MS = 3000;
 
@@ -167,13 +167,17 @@ export class HistoryLoader {
     const { store } = this;
     const { run } = store;
     try {
-      const events = await fetchEvents(from, to - from);
+      const [events, keyframes] = await Promise.all([
+        fetchEvents(from, to - from),
+        fetchKeyframes(from, to),
+      ]);
       if (run !== store.run) return;
       const inRange = events.filter((event) => event.n >= from && event.n < to);
       if (inRange.length === 0 && to <= this.earliest) {
         store.serverFirst = Math.max(store.serverFirst, to);
       }
       store.addHistory(inRange, from);
+      for (const { n, state } of keyframes) store.replay.addEarlier(n, state, store.journal);
     } catch (error) {
       page.notify(/** @type {Error} */ (error).message);
       this.retryAt = Date.now() + LOAD_RETRY_MS;

@@ -64,6 +64,22 @@ export class Replay {
     this.#addKeyframe(n);
   }
 
+  /**
+   * Adds vizor's `state` before an earlier event, which tells what preceded the loaded events.
+   * @param {number} n
+   * @param {ClusterState} state
+   * @param {Journal} journal
+   */
+  addEarlier(n, state, journal) {
+    if (n >= this.next || this.keyframes.some(({ end }) => end <= n && n - end < KEYFRAME_EVERY)) {
+      return;
+    }
+    const model = this.at(n, journal).copy();
+    model.loadState(state);
+    this.keyframes = [...this.keyframes, { end: n, model }].sort((a, b) => a.end - b.end);
+    this.last = [];
+  }
+
   /** @param {ClusterEvent[]} events Earlier events, in order. */
   addHistory(events) {
     for (const event of events) this.tree.apply(event);

@@ -4,6 +4,7 @@
 export const FETCH_MAX = 5000;
 
 /** @typedef {import("./types.js").ClusterEvent} ClusterEvent */
+/** @typedef {{n: number, state: import("./types.js").ClusterState}} Keyframe Precedes event n. */
 
 /**
  * `local` holds the events of an opened file in ordinal order, or null if vizor is the source.
@@ -28,6 +29,17 @@ export async function fetchOk(path, options) {
   const response = await fetch(path, options);
   if (!response.ok) throw new Error(`vizor returned HTTP ${response.status} for ${path}`);
   return response;
+}
+
+/**
+ * Returns the cluster states that vizor has saved among the events in [from, to).
+ * @param {number} from
+ * @param {number} to At most FETCH_MAX more.
+ * @returns {Promise<Keyframe[]>}
+ */
+export async function fetchKeyframes(from, to) {
+  const all = source.local ? [] : await fetchJson(`keyframes?from=${from}`);
+  return all.filter((/** @type {Keyframe} */ { n }) => n < to);
 }
 
 /**

@@ -56,6 +56,7 @@
  * @typedef {object} Finding A problem of one or more members (viz/health/diagnosis/finding.hpp).
  * @property {string} cause
  * @property {string} severity "info", "warning" or "critical".
+ * @property {number|null} [textAt] When the text was written, if that is after the shown moment.
  * @property {string[]} members
  * @property {string} [subject] Distinguishes findings with the same cause and members.
  * @property {number|null} from µs
@@ -76,6 +77,8 @@
 /** The number of incidents to keep. The oldest are dropped. */
 export const INCIDENTS_MAX = 200;
 const MOMENTS_MAX = 2000;
+/** Members report once per second, so a verdict follows an election within this time. */
+const REPORT_LAG_US = 1_500_000;
 
 export class Timeline {
   constructor() {
@@ -243,10 +246,16 @@ export class Timeline {
   }
 
   /**
-   * Returns vizor's verdict at a time, if it had one.
+   * Returns vizor's verdict at a time, if it had one. A verdict that names a new leader has waited
+   * for the members' reports, so it counts from the election.
    * @param {number} at µs
    */
   momentAt(at) {
+    const { from = 0, to = 0, leader } = this.leaders.findLast((each) => each.from <= at) ?? {};
+    const end = Math.min(to, from + REPORT_LAG_US);
+    const first =
+      leader && at < end && this.moments.find((each) => each.at >= from && each.leader === leader);
+    if (first && at < first.at && first.at <= end) return first;
     return this.moments.findLast((moment) => moment.at <= at);
   }
 

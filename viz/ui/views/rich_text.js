@@ -22,6 +22,11 @@ function cleanText(text) {
   );
 }
 
+/** @param {string} text vizor puts commands between backticks. */
+export function withCode(text) {
+  return text.split("`").map((part, i) => (i % 2 === 1 ? h("code", {}, part) : part || null));
+}
+
 /** @param {Part} part */
 function renderPart(part) {
   if (typeof part === "string") return cleanText(part);

@@ -105,6 +105,7 @@ async function withDemo(run) {
   try {
     await waitUntilHealthy(tab.page);
     await run(tab.page, {
+      client: (words) => demo.client(words),
       stop: () => demo.stop(),
       start: async () => (demo = await startDemo(args)),
     });
@@ -130,6 +131,40 @@ test("an ended demo is the past, and a new demo a fresh page", { skip: SKIP_IF_N
     assert.doesNotMatch(await page.textContent("main"), /Committed/);
   }),
 );
+
+test("a reload draws a distant moment as before", { skip: SKIP_IF_NOT_BUILT }, () =>
+  withDemo(async (page, demo) => {
+    const addEvents = async () =>
+      assert.ok((await demo.client(["bench", "-connections", "1", "-count", "400"])).ok);
+    await press(page, "Kill", "node2");
+    await waitForText(page, "#headline", /is down.*is the leader/);
+    await addEvents();
+    await page.click("#pause");
+    await page.waitForSelector("#follow");
+    const at = await shownAtOf(page);
+    await addEvents();
+    await page.reload();
+    await waitForMoment(page, at);
+    await page.waitForSelector(".ring");
+    await waitForText(page, "vizor-grid", /node0.*node1.*node2/);
+  }),
+);
+
+test("a link scrolls to its incident, and Back to where the user was", () =>
+  withRecording(async ({ page, url }) => {
+    const { id } = TIMELINES.recorded.incidents.at(-1);
+    await page.setViewportSize({ width: 1280, height: 400 });
+    await page.goto("about:blank");
+    await page.goto(`${url}#view=health&incident=${id}`);
+    await page.waitForFunction(() => scrollY > 0);
+    const link = page.getByRole("link", { name: "Show events" }).last();
+    await link.scrollIntoViewIfNeeded();
+    const y = await page.evaluate(() => (scrollBy(0, 40), scrollY));
+    await link.dispatchEvent("click");
+    await waitForView(page, "events");
+    await page.goBack();
+    await page.waitForFunction((expected) => scrollY === expected, y);
+  }));
 
 test(
   "an export shows what the live page showed",

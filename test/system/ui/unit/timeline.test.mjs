@@ -38,6 +38,24 @@ test("the incident before a time is the one that ended last, or a worse one duri
   );
 });
 
+test("the verdict that names a new leader counts from the election", () => {
+  const timeline = timelineOf({
+    leaders: [
+      { from: 0, to: 100, leader: "" },
+      { from: 100, to: 900, leader: "a" },
+    ],
+    moments: [
+      { at: 10, leader: "" },
+      { at: 120, leader: "a" },
+      { at: 800, leader: "" },
+    ],
+  });
+  assert.deepEqual(
+    [99, 100, 119, 120, 850].map((at) => timeline.momentAt(at).at),
+    [10, 120, 120, 120, 800],
+  );
+});
+
 test("an update replaces the fields that it contains and merges incidents", () => {
   const timeline = timelineOf(idle);
   const [newest, older] = idle.incidents;

@@ -8,7 +8,7 @@ import { sanitize } from "../../core/sanitize.js";
 import { isLost, shownAt, store, timeline } from "../../core/shell.js";
 import { clockTime } from "../../core/time.js";
 import { FaultChips } from "../fault_chips.js";
-import { plainText, renderHeadline, renderText } from "../rich_text.js";
+import { plainText, renderHeadline, renderText, withCode } from "../rich_text.js";
 import { hasOnlyLogLines, isEmpty } from "./views.js";
 
 const STEPS_SHOWN = 2;
@@ -96,9 +96,11 @@ function latestSteps({ steps, explanation, title }, at) {
 function latestIncident({ level, facts }) {
   const at = shownAt() || Infinity;
   const current = timeline.incidentAt(at);
-  const incident = [current, timeline.incidentBefore(at)].find(
-    (each) => each && !FORMATION.includes(each.kind ?? ""),
-  );
+  // What began during a long incident is newer than that incident's steps.
+  const [incident] = [current, timeline.incidentBefore(at)]
+    .filter((each) => each !== undefined)
+    .filter(({ kind = "" }) => !FORMATION.includes(kind))
+    .sort((a, b) => b.from - a.from);
   if (!incident || level === "") return plainText(facts);
   const href = page.href({ view: "health", fields: { incident: incident.id } });
   const text = incident === current ? latestSteps(incident, at) : plainText(incident.title);
@@ -128,7 +130,11 @@ export function Headline({ summary, view }) {
       { id: "health" },
       h("h1", props, sign && icon(sign, `sign level-${level}`), renderHeadline(title)),
       view === "health" && [
-        h("p", { class: "facts" }, renderText(facts)),
+        h(
+          "p",
+          { class: "facts" },
+          renderText(facts).map((part) => (typeof part === "string" ? withCode(part) : part)),
+        ),
         h(FaultChips, { id: "health-faults", faults: shownFaults(), max: FAULTS_SHOWN }),
       ],
     ),

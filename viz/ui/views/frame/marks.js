@@ -44,21 +44,15 @@ export function faultMarks(moments) {
 }
 
 /**
- * Returns a mark for each time that the verdict named a new leader, which is a little after its
- * election. A file of events has no verdicts, so its elections are found in its events.
+ * Returns a mark for each election. A file has no timeline, so its events are searched.
  * @param {Store} store
  * @returns {Mark[]}
  */
-export function electionMarks({ journal, timeline: { leaders, moments } }) {
+export function electionMarks({ journal, timeline: { leaders } }) {
   const times =
     leaders.length === 0
       ? journal.rows.filter(({ flags }) => flags & ELECTION).map(({ time }) => time)
-      : leaders
-          .filter(({ leader }) => leader !== null)
-          .map(({ from, to, leader }) => {
-            const first = moments.find((each) => each.at >= from && each.leader === leader);
-            return first && first.at <= to ? first.at : from;
-          });
+      : leaders.filter(({ leader }) => leader !== null).map(({ from }) => from);
   return times.map((at) => ({ at, icon: "crown" }));
 }
 

@@ -8,7 +8,8 @@ import { isTroubled, nodeNames } from "../../core/roles.js";
 
 /**
  * Returns the findings that had begun by a time, each with the period and the state that it had
- * then. The number of samples is known only for the present, so it is 0 for the past.
+ * then. The number of samples is known only for the present, so it is 0 for the past. vizor keeps
+ * only the text of the latest sample, so `textAt` is the time of that sample if it came later.
  * @param {Finding[]} findings
  * @param {number} at
  * @returns {Finding[]}
@@ -25,7 +26,7 @@ export function findingsAt(findings, at) {
     ];
     const isLatest = episodes.every(([start]) => start <= at);
     const ongoing = (isLatest && finding.ongoing) || at <= (end ?? 0);
-    return { ...finding, ongoing, since, to: end, count: 0 };
+    return { ...finding, ongoing, since, to: end, count: 0, textAt: at < (to ?? 0) ? to : null };
   });
 }
 

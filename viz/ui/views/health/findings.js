@@ -5,6 +5,7 @@ import { page } from "../../core/page.js";
 import { sanitize } from "../../core/sanitize.js";
 import { shownAt, timeline } from "../../core/shell.js";
 import { dayTime, formatCount } from "../../core/time.js";
+import { withCode } from "../rich_text.js";
 
 /** @typedef {import("../../core/timeline.js").Finding} Finding */
 /** @typedef {{isOpen: boolean, isListed: boolean}} Placement Listed means outside the fold. */
@@ -66,7 +67,8 @@ function describePeriod({ from, to, since, ongoing }, clock) {
 function factsOf(finding, state) {
   const { cause, count } = finding;
   const samples = count > 0 && `${formatCount(count)}\u00a0sample${count === 1 ? "" : "s"}`;
-  const facts = [sanitize(cause), describePeriod(finding, timeline.clock), samples];
+  const later = finding.textAt && `described as of ${dayTime(finding.textAt, timeline.clock)}`;
+  const facts = [sanitize(cause), describePeriod(finding, timeline.clock), samples, later];
   return [state, ...facts.map((fact) => fact && ` · ${fact}`)];
 }
 
@@ -75,9 +77,6 @@ function Card({ finding, isOpen, choose }) {
   const { cause, severity, ongoing, members } = finding;
   const state = ongoing ? severity : "ended";
   const text = (/** @type {string} */ value) => sanitize(value, TEXT_CHARS_MAX);
-  const advice = text(finding.advice)
-    .split("`")
-    .map((part, i) => (i % 2 === 1 ? h("code", {}, part) : part || null));
   const view = timeline.live ? evidenceViewOf(cause) : "events";
   const link = h("a", { href: page.href({ view }) }, `Show ${view}`);
   const toggle = (/** @type {Event} */ click) => {
@@ -105,7 +104,7 @@ function Card({ finding, isOpen, choose }) {
       h("dt", {}, "Impact"),
       h("dd", {}, text(finding.consequence) || null),
       h("dt", {}, "Next step"),
-      h("dd", {}, advice),
+      h("dd", {}, withCode(text(finding.advice))),
       h("dt", {}, "Evidence"),
       h("dd", { class: "sample" }, text(finding.sample), " ", link),
     ),

@@ -4,7 +4,7 @@
 // its own, because choosing one moves the page to its time.
 
 import { namedFindings } from "../../console/named_findings.js";
-import { h } from "../../core/html.js";
+import { h, useLayoutEffect, useRef } from "../../core/html.js";
 import { keepInExport } from "../../core/kept.js";
 import { page } from "../../core/page.js";
 import { shownAt, timeline } from "../../core/shell.js";
@@ -60,6 +60,13 @@ function shownFindings(isRecording) {
 }
 
 export function Health() {
+  // A link to an incident scrolls to it, as soon as vizor has sent it.
+  const linked = useRef(page.field("incident"));
+  useLayoutEffect(() => {
+    if (linked.current === "" || shownIncident()?.id !== linked.current) return;
+    linked.current = "";
+    revealOpenIncident();
+  });
   if (isEmpty() && !timeline.vizor.isAttached) return h(EmptyState, {});
   const isRecording = timeline.vizor.isRecording || wasRecording === true;
   const { findings, problem } = shownFindings(isRecording);
