@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/base/types.hpp"
+#include "core/raft/rules.hpp"
 
 #include <cstdint>
 
@@ -56,6 +57,9 @@ struct Options {
   // The seed for the randomized election timeouts. It is combined with the node ID and the
   // incarnation, so all servers may use the same value.
   std::uint64_t seed = 0;
+
+  // Never null. Only the lessons set this; see Rules.
+  const Rules* rules = &paper_rules;
 
   // Returns the size up to which the log is kept for a follower that is slow, has been away
   // briefly, or is receiving a snapshot.

@@ -95,16 +95,15 @@ void Raft::send_heartbeats_to_quorum(StepContext& ctx) {
 }
 
 // A reply counts for a round only if it echoes that round's number or a later one. Replies from
-// earlier terms have already been dropped. A reply that was sent before a read arrived does not
-// prove that this server was still the leader then.
+// earlier terms have already been dropped.
 void Raft::confirm_reads(StepContext& ctx) {
   if (!state_.is_leader() || !leader_state().active_read_round) {
     return;
   }
   Leader& leader = leader_state();
-  if (majority_round(
-          state_.quorum_values(state_.configuration(), leader.round, &Progress::acked_round)) <
-      leader.active_read_round->number) {
+  const std::uint64_t acknowledged = majority_round(
+      state_.quorum_values(state_.configuration(), leader.round, &Progress::acked_round));
+  if (!options_.rules->is_read_confirmed(acknowledged, leader.active_read_round->number)) {
     return;
   }
   const ReadRound confirmed = std::move(*leader.active_read_round);

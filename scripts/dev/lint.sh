@@ -56,7 +56,7 @@ check_layers() {
   local files finding
   while IFS= read -r finding; do
     [ -n "$finding" ] && report "$finding"
-  done < <(python3 "$here/check-includes.py" "$root" 2>&1)
+  done < <(python3 "$here/check-includes.py" "$root" 2>&1; python3 "$here/check-rules.py" "$root" 2>&1)
   mapfile -t files < <(matching '^core/.*\.(cpp|hpp)$' | grep -vx core/hash/digest.cpp) # includes xxHash
   grep_rule '^[[:space:]]*#[[:space:]]*include <([a-zA-Z0-9_]+/|[a-z0-9_]+\.h>|sqlite|zlib)' \
     'core/ may include only core/ and the standard library' "${files[@]}"

@@ -2,6 +2,8 @@
 
 #include "viz/raft/lessons/wording.hpp"
 
+#include <algorithm>
+
 namespace graftd::lessons {
 
 namespace {
@@ -46,8 +48,27 @@ struct ArrivalWriter {
   }
 
   Result operator()(const raft::AppendRequest& request) const {
+    if (before.role == RaftRole::leader && before.term == arrival.message.term) {
+      return Remark{{to,
+                     "@ ignore[s|] {0}’s request, because [it leads|they lead] term {1} too.",
+                     from,
+                     before.term.value}};
+    }
+    if (arrival.divergence) {
+      return Remark{{to,
+                     arrival.is_divergence_in_one_term
+                         ? "@ ignore[s|] {0}’s request: the logs differ up to entry {1}, although "
+                           "that has the same term in both."
+                         : "@ ignore[s|] {0}’s request: {0}’s log contradicts [its|their] "
+                           "committed entry {1}.",
+                     from,
+                     arrival.divergence->value}};
+    }
     if (has_effect) {
       return std::nullopt;
+    }
+    if (!arrival.is_answered && !request.commit_only) {
+      return Remark{{to, "@ receive[s|] {0}’s request, and do[es|] not reply now.", from}};
     }
     if (request.entries.empty()) {
       return Remark{
@@ -147,8 +168,14 @@ struct ArrivalWriter {
       return word_unexpected("repl[y|ies]");
     }
     if (match > *before.sender_match) {
-      return Remark{
-          {from, "{0} knows that the log[|s] of @ match[es|] up to entry {1}.", to, match.value}};
+      // Without these rules, a follower may replace entries that it has acknowledged in this term.
+      const bool is_certain = arrival.missing_rule != scenarios::Rule::keep_matching &&
+                              arrival.missing_rule != scenarios::Rule::durable_vote;
+      return Remark{{from,
+                     "{0} {1} that the log[|s] of @ match[es|] up to entry {2}.",
+                     to,
+                     is_certain ? "knows" : "believes",
+                     match.value}};
     }
     return Remark{{from, "{0} receives the repl[y|ies] of @, which confirm[s|] no new entry.", to},
                   true};
@@ -204,6 +231,22 @@ Receiver::Receiver(const raft::State& raft, const NodeId& sender)
       follows_sender(raft.leader == sender) {
   if (const raft::Progress* progress = raft.progress_of(sender)) {
     sender_match = progress->match();
+  }
+}
+
+Arrival::Arrival(const raft::Message& arriving,
+                 const raft::State& raft,
+                 std::optional<scenarios::Rule> missing)
+    : message(arriving), before(raft, arriving.from), missing_rule(missing) {
+  const auto* request = std::get_if<raft::AppendRequest>(&message.body);
+  if (request == nullptr) {
+    return;
+  }
+  divergence = raft.rollbacks.find_divergence(*request, raft.log, raft.commit_index);
+  if (divergence) {
+    const auto entry = std::ranges::find(request->entries, *divergence, &Entry::index);
+    const Term sent = entry == request->entries.end() ? request->prev_term : entry->term;
+    is_divergence_in_one_term = raft.log.term_at(*divergence) == sent;
   }
 }
 

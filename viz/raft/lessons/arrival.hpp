@@ -2,6 +2,7 @@
 
 #include "core/raft/state.hpp"
 #include "viz/raft/lessons/sentence.hpp"
+#include "viz/raft/scenarios/omissions.hpp"
 
 #include <optional>
 #include <set>
@@ -25,10 +26,20 @@ struct Receiver {
 
 // A message that a server has processed.
 struct Arrival {
+  // `raft` is the state of the receiver before it processes `arriving`.
+  Arrival(const raft::Message& arriving,
+          const raft::State& raft,
+          std::optional<scenarios::Rule> missing);
+
   raft::Message message;
   Receiver before;
-  Incarnation incarnation{};  // The receiver's.
-  std::string_view result{};  // See event::MessageReceive.
+  std::optional<scenarios::Rule> missing_rule;
+  // The index at which an AppendEntries request contradicts what the receiver cannot give up.
+  std::optional<Index> divergence;
+  bool is_divergence_in_one_term = false;  // Both logs have the same term there.
+  bool is_answered = false;                // The receiver has sent an AppendEntries reply.
+  Incarnation incarnation{};               // The receiver's.
+  std::string_view result{};               // See event::MessageReceive.
 };
 
 // A sentence, and whether it is about something that has changed nothing, such as a heartbeat.

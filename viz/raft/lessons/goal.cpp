@@ -1,6 +1,7 @@
 #include "viz/raft/lessons/goal.hpp"
 
 #include "viz/json_value.hpp"
+#include "viz/raft/check/property.hpp"
 #include "viz/raft/lessons/line_error.hpp"
 
 #include <fmt/format.h>
@@ -8,6 +9,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cctype>
 #include <charconv>
 
 namespace graftd::lessons {
@@ -113,10 +115,30 @@ std::string_view take_until(std::string_view& text, std::string_view separator) 
   return taken;
 }
 
+// Returns the title of the invariant that `name` spells in any case.
+std::string find_invariant(std::string_view name, std::size_t line) {
+  const auto lower = [](unsigned char c) { return std::tolower(c); };
+  std::vector<std::string> titles;
+  for (const viz::check::Property& property : viz::check::all_properties()) {
+    if (std::ranges::equal(property.title, name, {}, lower, lower)) {
+      return property.title;
+    }
+    titles.push_back(property.title);
+  }
+  throw LineError(
+      line,
+      fmt::format("there is no invariant \"{}\"; write one of: {}", name, fmt::join(titles, ", ")));
+}
+
 }  // namespace
 
 Condition::Condition(const scenarios::Line& line) : line_(line) {
   std::string_view text = line_.text;
+  if (constexpr std::string_view verb = " is broken"; text.ends_with(verb)) {
+    text.remove_suffix(verb.size());
+    invariant_ = find_invariant(text, line.number);
+    return;
+  }
   const std::string_view first = take_until(text, " ");
   if (text.starts_with("server ") || text.starts_with("servers ")) {
     take_until(text, " ");

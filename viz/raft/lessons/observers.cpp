@@ -138,8 +138,17 @@ boost::json::array ClientLog::to_json() const {
                            {"result", viz::string_value(call->second.result)},
                            {"reason", viz::string_value(call->second.reason)},
                            {"is_stale", call->second.is_stale}});
+    if (call->second.is_lost) {
+      calls.back().as_object()["is_lost"] = true;
+    }
   }
   return calls;
+}
+
+bool ClientLog::breaks_linearizability(kv::RequestId request_id) const {
+  const Call& call = calls_.at(request_id);
+  const auto* get = std::get_if<kv::GetRequest>(&call.request);
+  return call.is_stale && get != nullptr && get->consistency == kv::ReadConsistency::linearizable;
 }
 
 void ClientLog::on_event(const event::Event& event) {
@@ -231,16 +240,33 @@ boost::json::array InvariantChecks::finish() {
   return results;
 }
 
-void InvariantChecks::add_line(const std::string& line) {
-  if (std::optional<viz::Event> event = viz::parse_event_text(line)) {
-    checker_.add(*std::move(event), 0);
+// The checker decides on linearizability only at the end of a stream, so a second checker gets the
+// clients' events so far.
+bool InvariantChecks::is_broken(std::string_view title) {
+  const auto& properties = checker_.properties();
+  const auto property = std::ranges::find(properties, title, &viz::check::Property::title);
+  if (!property->checks_clients) {
+    checker_.tick(0);
+    return property->report.violations() > 0;
   }
+  if (has_unchecked_read_) {
+    has_unchecked_read_ = false;
+    viz::check::Checker clients(/*recorded=*/true);
+    for (const viz::Event& event : client_history_) {
+      clients.add(event, 0);
+    }
+    clients.finish();
+    is_history_broken_ = clients.verdict() == viz::check::Verdict::violated;
+  }
+  return is_history_broken_;
 }
 
 void InvariantChecks::on_event(const event::Event& event) {
   std::string line;
   event::append_json_line(event, checked_cluster, line);
-  add_line(line);
+  if (std::optional<viz::Event> parsed = viz::parse_event_text(line)) {
+    checker_.add(*std::move(parsed), 0);
+  }
 }
 
 // Many steps of a scenario take no time, so the client's clock counts its own events instead.
@@ -256,7 +282,18 @@ void InvariantChecks::add_client_event(const ClientEvent& client_event) {
                               .wall_us = now_us,
                               .mono_us = now_us},
                              client_event);
-  add_line(line);
+  if (std::optional<viz::Event> event = viz::parse_event_text(line)) {
+    client_history_.push_back(*event);
+    checker_.add(*std::move(event), 0);
+  }
+}
+
+// The checker allows for clients that it does not see, and so would excuse a stale read that finds
+// no key. A delete before the key's first write tells the checker that the key was absent.
+void InvariantChecks::declare_absent(const std::string& key) {
+  const std::string op = "absent " + key;
+  add_client_event(event::ClientInvoke{op, "del", key, std::nullopt});
+  add_client_event(event::ClientReturn{.op = op, .status = "ok", .value = {}});
 }
 
 void InvariantChecks::on_request(const NodeId&,
@@ -268,6 +305,9 @@ void InvariantChecks::on_request(const NodeId&,
   const auto* get = std::get_if<kv::GetRequest>(&request);
   if (put != nullptr) {
     const kv::PutOp& pair = put->pairs.front();
+    if (used_keys_.insert(pair.key).second && is_rule_missing_) {
+      declare_absent(pair.key);
+    }
     add_client_event(event::ClientInvoke{op, "put", pair.key, pair.value.view()});
   } else if (del != nullptr) {
     add_client_event(event::ClientInvoke{op, "del", del->key, std::nullopt});
@@ -298,6 +338,7 @@ void InvariantChecks::on_response(kv::RequestId request_id, const kv::Response& 
                         [&](const kv::Error&) { result.status = "refused"; },
                         [](const auto&) {}},
              response);
+  has_unchecked_read_ = has_unchecked_read_ || result.value || result.status == "missing";
   add_client_event(result);
 }
 

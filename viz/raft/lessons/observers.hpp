@@ -65,8 +65,17 @@ class ClientLog final : public scenarios::Observer {
  public:
   // Returns {"request", "node", "result", "reason", "is_stale"} for the latest requests, oldest
   // first. The result is empty while the client waits. A read is stale if it has missed a write
-  // that was acknowledged before it began.
+  // that was acknowledged before it began. A write may also have "is_lost".
   boost::json::array to_json() const;
+
+  // These three require that the request has been made.
+  const NodeId& server_of(kv::RequestId request_id) const { return calls_.at(request_id).node; }
+
+  // Returns true if the request is a read that is stale although it is not a local one.
+  bool breaks_linearizability(kv::RequestId request_id) const;
+
+  // Records that a later leader lacks the entry of a write that has succeeded.
+  void mark_lost(kv::RequestId request_id) { calls_.at(request_id).is_lost = true; }
 
   // Returns a digest of all results, in any order.
   std::uint32_t digest() const { return digest_; }
@@ -89,6 +98,7 @@ class ClientLog final : public scenarios::Observer {
     std::string reason{};
     Write acknowledged{};  // For a read, the key's latest write when the read began.
     bool is_stale = false;
+    bool is_lost = false;
   };
 
   bool is_stale(const Call& call, const kv::Response& response) const;
@@ -120,6 +130,11 @@ class InvariantChecks final : public scenarios::Observer {
   // describes the first one, or is empty.
   boost::json::array finish();
 
+  // Returns true if the property with this title is violated so far. Requires: it exists.
+  bool is_broken(std::string_view title);
+
+  void on_omission(scenarios::Rule) override { is_rule_missing_ = true; }
+
   void on_event(const event::Event& event) override;
   void on_request(const NodeId& id, kv::RequestId request_id, const kv::Request& request) override;
   void on_response(kv::RequestId request_id, const kv::Response& response) override;
@@ -127,11 +142,16 @@ class InvariantChecks final : public scenarios::Observer {
  private:
   template <class ClientEvent>
   void add_client_event(const ClientEvent& client_event);
-  void add_line(const std::string& line);
+  void declare_absent(const std::string& key);
 
   viz::check::Checker checker_{/*recorded=*/true};
   std::set<kv::RequestId> open_operations_;
   std::uint64_t client_events_ = 0;
+  std::vector<viz::Event> client_history_;
+  bool has_unchecked_read_ = false;  // A read has returned since is_broken() checked the history.
+  bool is_history_broken_ = false;
+  std::set<std::string> used_keys_;
+  bool is_rule_missing_ = false;
 };
 
 }  // namespace graftd::lessons

@@ -16,6 +16,7 @@ using scenarios::Line;
 struct Prose {
   std::map<std::string, std::vector<Line>> lines = {{"#", {}},
                                                     {"Title", {}},
+                                                    {"Chapter", {}},
                                                     {"Source", {}},
                                                     {"Note", {}},
                                                     {"Predict", {}},
@@ -51,9 +52,14 @@ void add_prose(Prose& prose, const Line& line) {
     prose.answers.push_back({rest, heading == "Right"});
   } else if (prose.lines.contains(heading)) {
     prose.lines.at(heading).push_back({line.number, rest});
+  } else if (text.front() >= 'a' && text.front() <= 'z') {
+    throw LineError(line.number,
+                    "a heading such as Right: begins with a capital letter, and a command has no "
+                    "colon after its name");
   } else {
     throw LineError(line.number,
-                    "a line with a capital letter must begin with Title:, Source:, Note:, "
+                    "a line with a capital letter must begin with Title:, Chapter:, "
+                    "Source:, Note:, "
                     "Predict:, Right:, Wrong:, Goal:, Hint: or Cannot:; narration begins with #, "
                     "and commands are written in small letters");
   }
@@ -139,6 +145,7 @@ Outline make_outline(const scenarios::Script& script) {
       choose_reason(outline.exercise, line);
     }
     outline.title += prose.text_of("Title");
+    outline.chapter += prose.text_of("Chapter");
     outline.source += prose.text_of("Source");
     Step step{.commands = block.commands,
               .last_line = block.last_line,
@@ -150,6 +157,9 @@ Outline make_outline(const scenarios::Script& script) {
         !prose.lines.at("Cannot").empty()) {
       outline.steps.push_back(std::move(step));
     }
+  }
+  if (outline.steps.empty()) {
+    throw LineError(1, "the script has no commands; begin with one such as: cluster S1 S2 S3");
   }
   return outline;
 }

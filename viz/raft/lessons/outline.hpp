@@ -38,13 +38,14 @@ struct Exercise {
 
 struct Outline {
   std::string title;
+  std::string chapter;
   std::string source;
   std::vector<Step> steps;
   std::optional<Exercise> exercise;
 };
 
-// Returns the outline of `script`. Throws LineError for an unknown heading, and for an incomplete
-// question or exercise.
+// Returns the outline of `script`. Throws LineError for an unknown heading, for an incomplete
+// question or exercise, and if there is no step.
 Outline make_outline(const scenarios::Script& script);
 
 }  // namespace graftd::lessons

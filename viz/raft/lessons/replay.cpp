@@ -1,6 +1,7 @@
 #include "viz/raft/lessons/replay.hpp"
 
 #include "viz/json_value.hpp"
+#include "viz/raft/lessons/damage.hpp"
 #include "viz/raft/lessons/outline.hpp"
 #include "viz/raft/lessons/rounds.hpp"
 #include "viz/raft/lessons/state.hpp"
@@ -68,7 +69,10 @@ class GoalCheck final : public scenarios::Observer {
   bool holds() const {
     const json::array servers = servers_to_json(*history_.cluster, history_.removals.removed());
     const json::array calls = history_.clients.to_json();
-    const auto fails = [&](const Condition& each) { return !each.holds(servers, calls); };
+    const auto fails = [&](const Condition& each) {
+      return each.invariant().empty() ? !each.holds(servers, calls)
+                                      : !history_.checks.is_broken(each.invariant());
+    };
     return std::ranges::count_if(goal_, fails) == 0;
   }
 
@@ -91,6 +95,42 @@ json::object exercise_to_json(const Exercise& exercise) {
   return result;
 }
 
+json::object rule_to_json(const scenarios::RuleDescription& rule) {
+  return {{"name", rule.name},
+          {"title", rule.title},
+          {"paper", rule.paper},
+          {"source", rule.source},
+          {"ours", rule.ours}};
+}
+
+json::object help_to_json(std::string_view usage) {
+  return {{"usage", usage}, {"text", scenarios::help_for(usage)}};
+}
+
+// Returns the violated check that tells a student most, or null. The invariants of the goal come
+// first, and then those that stand for harm. The others may only restate that a rule is missing.
+const json::value* find_worst_violation(const json::array& checks, const Outline& outline) {
+  std::vector<std::string_view> titles;
+  if (outline.exercise) {
+    for (const Condition& condition : outline.exercise->goal) {
+      titles.push_back(condition.invariant());
+    }
+  }
+  titles.insert(
+      titles.end(),
+      {"Election safety", "Leader completeness", "State machine safety", "Linearizability"});
+  const auto rank = [&](const json::value& check) {
+    return std::ranges::find(titles, viz::get_string(check.as_object(), "title"));
+  };
+  const json::value* worst = nullptr;
+  for (const json::value& check : checks) {
+    if (check.at("verdict") == "violated" && (worst == nullptr || rank(check) < rank(*worst))) {
+      worst = &check;
+    }
+  }
+  return worst;
+}
+
 // Runs the steps of a script with all observers.
 class Runner {
  public:
@@ -103,6 +143,7 @@ class Runner {
                       &history_.clients,
                       &history_.removals,
                       &history_.checks,
+                      &damage_,
                       &deliveries_,
                       &goal_};
   }
@@ -121,7 +162,14 @@ class Runner {
     json::object result = rounds_.finish();
     result["steps"] = std::move(steps);
     result["diagram"] = history_.diagram.to_json();
-    result["checks"] = history_.checks.finish();
+    json::array checks = history_.checks.finish();
+    if (const json::value* worst = find_worst_violation(checks, outline)) {
+      result["broken"] = *worst;
+    }
+    result["checks"] = std::move(checks);
+    if (const std::optional<scenarios::Rule> rule = interpreter_.cluster().missing_rule()) {
+      result["missing_rule"] = rule_to_json(scenarios::description_of(*rule));
+    }
     return result;
   }
 
@@ -169,6 +217,7 @@ class Runner {
   scenarios::Interpreter interpreter_{all_};
   History history_{interpreter_.cluster()};
   Rounds rounds_{history_};
+  DamageFinder damage_{history_};
   Deliveries deliveries_;
   GoalCheck goal_{history_};
 };
@@ -180,9 +229,12 @@ json::object replay(std::string_view script, const std::function<void(std::size_
   json::object result = Runner(on_line).run(outline);
   result["title"] = viz::string_value(outline.title);
   result["source"] = viz::string_value(outline.source);
-  result["commands"] = viz::to_json_array(
-      outline.exercise ? scenarios::page_command_usages() : scenarios::basic_command_usages(),
-      viz::string_value);
+  result["chapter"] = viz::string_value(outline.chapter);
+  const std::vector<std::string_view> usages =
+      outline.exercise ? scenarios::page_command_usages() : scenarios::basic_command_usages();
+  result["commands"] = viz::to_json_array(usages, viz::string_value);
+  result["help"] = viz::to_json_array(usages, help_to_json);
+  result["rules"] = viz::to_json_array(scenarios::rule_descriptions(), rule_to_json);
   result["latency_us"] = scenarios::ScenarioCluster::latency.count();
   if (outline.exercise) {
     result["exercise"] = exercise_to_json(*outline.exercise);

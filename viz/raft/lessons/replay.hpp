@@ -19,8 +19,10 @@
 //   outline.hpp    the narration of a script, and goal.hpp the goal of an exercise
 //   state.hpp      the present: the servers and the messages in flight
 //   observers.hpp  the past: the diagram, the clients, the removed servers and the invariants
+//   damage.hpp     the harm that a missing rule has done
 //   rounds.hpp     the rounds of the last step
-//   report.hpp     the sentences of a round, from wording.hpp, arrival.hpp and sentence.hpp
+//   report.hpp     the sentences of a round, from wording.hpp, arrival.hpp, missing_rule.hpp and
+//                  sentence.hpp
 //
 // A script can abort the process or run without end, so cmd/vizor/replay_process.hpp calls replay()
 // in a child process.

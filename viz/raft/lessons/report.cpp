@@ -136,9 +136,11 @@ void RoundReport::on_event(const event::Event& event) {
   const std::string label = changes_members ? change_at(*cluster_, event.node, append->first) : "";
   // The sentence about the arrival of a follower's request says enough.
   const bool is_repetition = arrival_ && std::holds_alternative<event::ReadIndex>(event.body);
-  if (std::optional<Sentence> sentence = word_event(event, label); sentence && !is_repetition) {
+  std::optional<Sentence> sentence = word_event(event, {label, cluster_->missing_rule()});
+  if (sentence && !is_repetition) {
     effects_.push_back(*std::move(sentence));
   }
+  missing_rule_.on_event(event);
 }
 
 void RoundReport::on_send(const Packet& packet) {
@@ -148,6 +150,9 @@ void RoundReport::on_send(const Packet& packet) {
   const auto* reply = std::get_if<raft::AppendReply>(&message.body);
   const auto* request = std::get_if<raft::AppendRequest>(&message.body);
   const auto* snapshot = std::get_if<raft::InstallSnapshotRequest>(&message.body);
+  if (reply != nullptr && arrival_) {
+    arrival_->is_answered = true;
+  }
   if (packet.is_copy) {
     add({{to, "The network duplicates {0}’s {1} to @.", from, word_message(message).title}});
   } else if (reply != nullptr && !reply->accepted && reply->match != Index{}) {
@@ -167,7 +172,9 @@ void RoundReport::on_send(const Packet& packet) {
 
 void RoundReport::on_delivery(const Packet& packet) {
   const raft::Message& message = packet.message;
-  arrival_.emplace(Arrival{message, {cluster_->replica_of(message.to).raft(), message.from}});
+  const raft::State& receiver = cluster_->replica_of(message.to).raft();
+  arrival_.emplace(message, receiver, cluster_->missing_rule());
+  missing_rule_.on_delivery(message, receiver);
 }
 
 void RoundReport::on_loss(const Packet& packet, Loss loss) {
@@ -215,6 +222,19 @@ void RoundReport::on_crash(const NodeId& id) {
   add({{id.text, "@ crash[es|], and keep[s|] only what is on [its|their] disk[|s]."}});
 }
 
+void RoundReport::on_omission(scenarios::Rule rule) {
+  add({{"Raft", "From now on, @ runs without {0}.", scenarios::description_of(rule).title}});
+}
+
+void RoundReport::on_deviation(const NodeId& id, scenarios::Rule rule) {
+  missing_rule_.on_deviation(id, rule);
+}
+
+void RoundReport::on_vote_lost(const NodeId& id, const raft::HardState& lost) {
+  add({{id.text, "@ forget[s|] [its|their] vote[|s]."}});
+  missing_rule_.on_vote_lost(id, lost);
+}
+
 void RoundReport::on_pause(Duration duration) { paused_ += duration; }
 
 void RoundReport::on_idle() {
@@ -223,7 +243,10 @@ void RoundReport::on_idle() {
     const Receiver after(cluster_->replica_of(message.to).raft(), message.from);
     const bool has_effect =
         !effects_.empty() || !std::ranges::all_of(outputs_, &Remark::is_routine);
-    if (std::optional<Remark> remark = word_arrival(*arrival_, after, has_effect)) {
+    std::optional<Remark> remark = word_arrival(*arrival_, after, has_effect);
+    if (remark && arrival_->divergence) {
+      outputs_.push_back(*std::move(remark));  // The receiver adopts the term before it finds that.
+    } else if (remark) {
       add(*std::move(remark));
     }
     arrival_.reset();
@@ -233,6 +256,9 @@ void RoundReport::on_idle() {
   }
   for (Remark& remark : std::exchange(outputs_, {})) {
     add(std::move(remark));
+  }
+  for (Sentence& sentence : missing_rule_.drain()) {
+    add({std::move(sentence)});
   }
 }
 

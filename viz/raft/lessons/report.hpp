@@ -1,6 +1,7 @@
 #pragma once
 
 #include "viz/raft/lessons/arrival.hpp"
+#include "viz/raft/lessons/missing_rule.hpp"
 #include "viz/raft/scenarios/scenario_cluster.hpp"
 
 #include <boost/json/array.hpp>
@@ -66,6 +67,9 @@ class RoundReport final : public scenarios::Observer {
   void on_request(const NodeId& id, kv::RequestId request_id, const kv::Request& request) override;
   void on_response(kv::RequestId request_id, const kv::Response& response) override;
   void on_crash(const NodeId& id) override;
+  void on_omission(scenarios::Rule rule) override;
+  void on_deviation(const NodeId& id, scenarios::Rule rule) override;
+  void on_vote_lost(const NodeId& id, const raft::HardState& lost) override;
   void on_pause(Duration duration) override;
   void on_idle() override;
 
@@ -94,6 +98,7 @@ class RoundReport final : public scenarios::Observer {
   std::set<std::string> losses_;  // The losses of this step. A repeated one is routine.
   std::map<kv::RequestId, Request> requests_;  // Those without a response.
   RetryFinder retries_;
+  MissingRuleReport missing_rule_;
 };
 
 }  // namespace graftd::lessons

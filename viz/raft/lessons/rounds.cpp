@@ -102,13 +102,18 @@ boost::json::object Rounds::make_state(const scenarios::Packet* arriving) const 
   const auto to_json = [&](const scenarios::Packet* packet) {
     return message_to_json(*packet, cluster.now());
   };
-  return {{"time_us", cluster.now().count()},
-          {"servers", servers_to_json(cluster, history_.removals.removed())},
-          {"messages", viz::to_json_array(packets, to_json)},
-          {"cuts", cuts_to_json(cluster.network)},
-          {"calls", history_.clients.to_json()},
-          {"sentences", is_shown_ ? history_.report.to_json() : boost::json::array()},
-          {"is_goal_met", history_.is_goal_met}};
+  boost::json::object state{
+      {"time_us", cluster.now().count()},
+      {"servers", servers_to_json(cluster, history_.removals.removed())},
+      {"messages", viz::to_json_array(packets, to_json)},
+      {"cuts", cuts_to_json(cluster.network)},
+      {"calls", history_.clients.to_json()},
+      {"sentences", is_shown_ ? history_.report.to_json() : boost::json::array()},
+      {"is_goal_met", history_.is_goal_met}};
+  if (!history_.damage.empty()) {
+    state["damage"] = history_.damage;
+  }
+  return state;
 }
 
 boost::json::object Rounds::finish() {

@@ -24,6 +24,7 @@ struct History final : scenarios::Observer {
   ClientLog clients;
   Removals removals;
   InvariantChecks checks;
+  boost::json::object damage;  // The latest that DamageFinder has found, or empty.
   bool is_goal_met = false;
 };
 

@@ -200,7 +200,10 @@ struct EventWriter {
 
   const std::string& node;
   Term term;
-  const std::string& label;
+  const EventContext& context;
+  const std::string& label = context.label;
+
+  bool lacks(scenarios::Rule rule) const { return context.missing_rule == rule; }
 
   template <class... Arguments>
   Result say(std::string_view pattern, const Arguments&... arguments) const {
@@ -208,13 +211,19 @@ struct EventWriter {
   }
 
   Result operator()(const event::NodeStart& start) const {
-    return say(start.restored_last.index == Index{}
-                   ? "@ start[s|] with an empty disk."
+    if (start.restored_last.index == Index{}) {
+      return say("@ start[s|] with an empty disk.");
+    }
+    return say(lacks(scenarios::Rule::durable_vote)
+                   ? "@ start[s|] with the term and log on [its|their] disk[|s]."
                    : "@ start[s|] with the term, vote and log on [its|their] disk[|s].");
   }
 
   Result operator()(const event::LogLine& line) const {
-    return line.level == "info" ? std::nullopt : say("@ log[s|]: “{0}”.", line.message);
+    // A real server can explain such a conflict only by disks that were restored from old copies.
+    const bool blames_disks = context.missing_rule && line.message.contains("rolled back");
+    return line.level == "info" || blames_disks ? std::nullopt
+                                                : say("@ log[s|]: “{0}”.", line.message);
   }
 
   Result operator()(const event::TimerFire& fire) const {
@@ -258,8 +267,11 @@ struct EventWriter {
                      : "@ vote[s|] for {0}.",
                  candidate);
     }
+    const bool is_by_length =
+        lacks(scenarios::Rule::last_term) && vote.reason == event::VoteRejection::log_behind;
     return say(fmt::format("@ refuse[s|] {{0}} [its|their] {{1}}[|s]: {}.",
-                           phrase_for(vote_refusals, name_of(vote.reason))),
+                           is_by_length ? "[its|their] own log[ is|s are] longer"
+                                        : phrase_for(vote_refusals, name_of(vote.reason))),
                candidate,
                vote.pre_vote ? "pre-vote" : "vote");
   }
@@ -275,7 +287,9 @@ struct EventWriter {
   }
 
   Result operator()(const event::LogTruncate& truncate) const {
-    return say("@ delete[s|] {0}: the leader has another entry {1}.",
+    return say(lacks(scenarios::Rule::keep_matching)
+                   ? "@ delete[s|] {0} without looking for a conflict."
+                   : "@ delete[s|] {0}: the leader has another entry {1}.",
                word_entries(truncate.from, truncate.old_last),
                truncate.from.value);
   }
@@ -291,15 +305,21 @@ struct EventWriter {
   Result operator()(const event::Commit& commit) const {
     const std::string range = word_entries(commit.from.next(), commit.to);
     if (commit.source == "quorum") {
-      return say(
-          "@ commit[s|] {0}: a majority has entry {1}, from this term.", range, commit.to.value);
+      // Without that rule, a follower may have deleted what it has acknowledged.
+      return say("@ commit[s|] {0}: a majority has {1}entry {2}, from {3}.",
+                 range,
+                 lacks(scenarios::Rule::keep_matching) ? "acknowledged " : "",
+                 commit.to.value,
+                 commit.term == term ? "this term" : fmt::format("term {}", commit.term.value));
     }
     return commit.source == "leader" ? say("@ learn[s|] that the leader has committed {0}.", range)
                                      : std::nullopt;
   }
 
   Result operator()(const event::ReadIndex&) const {
-    return say("First, a majority must confirm that @ still lead[s|].");
+    return say(lacks(scenarios::Rule::read_confirmation)
+                   ? "@ do[es|] not wait for a majority to confirm that [it|they] still lead[s|]."
+                   : "First, a majority must confirm that @ still lead[s|].");
   }
 
   Result operator()(const event::SnapshotEnd& end) const {
@@ -362,8 +382,8 @@ std::string word_change(const Configuration& before, const Configuration& after)
   return "";
 }
 
-std::optional<Sentence> word_event(const event::Event& event, const std::string& label) {
-  return std::visit(EventWriter{event.node.text, event.term, label}, event.body);
+std::optional<Sentence> word_event(const event::Event& event, const EventContext& context) {
+  return std::visit(EventWriter{event.node.text, event.term, context}, event.body);
 }
 
 std::string label_event(const event::Event& event) {

@@ -4,6 +4,7 @@
 #include "core/kv/request.hpp"
 #include "core/raft/message.hpp"
 #include "viz/raft/lessons/sentence.hpp"
+#include "viz/raft/scenarios/omissions.hpp"
 
 #include <optional>
 #include <string>
@@ -37,10 +38,15 @@ std::string word_entries(Index first, Index last);
 // member's role.
 std::string word_change(const Configuration& before, const Configuration& after);
 
+// What the sentence about an event depends on, beside the event.
+struct EventContext {
+  std::string label;  // Unless it is empty, this names the entry that the event has appended.
+  std::optional<scenarios::Rule> missing_rule;
+};
+
 // Returns a sentence about an event, with the reason if the event has one. Returns nullopt for an
-// event that a student need not know of. Unless it is empty, `label` names the entry that the event
-// has appended.
-std::optional<Sentence> word_event(const event::Event& event, const std::string& label);
+// event that a student need not know of.
+std::optional<Sentence> word_event(const event::Event& event, const EventContext& context);
 
 // Returns a short label for the event's mark in the message diagram, or an empty string if it has
 // no mark.

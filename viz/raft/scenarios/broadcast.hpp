@@ -43,6 +43,16 @@ class Broadcast final : public Observer {
 
   void on_crash(const NodeId& id) override { notify(&Observer::on_crash, id); }
 
+  void on_omission(Rule rule) override { notify(&Observer::on_omission, rule); }
+
+  void on_deviation(const NodeId& id, Rule rule) override {
+    notify(&Observer::on_deviation, id, rule);
+  }
+
+  void on_vote_lost(const NodeId& id, const raft::HardState& lost) override {
+    notify(&Observer::on_vote_lost, id, lost);
+  }
+
   void before_time_passes() override { notify(&Observer::before_time_passes); }
 
   void on_pause(Duration duration) override { notify(&Observer::on_pause, duration); }

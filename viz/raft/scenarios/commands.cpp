@@ -10,6 +10,7 @@
 #include <array>
 #include <cctype>
 #include <chrono>
+#include <ranges>
 #include <span>
 #include <utility>
 
@@ -270,8 +271,33 @@ void set_option(Session& session, Arguments& args) {
     session.cluster.carries_commit_notices = args.take_number() != 0;
   } else {
     throw CommandError(
-        fmt::format("there is no option \"{}\"; see docs/reference/scenarios.md", name));
+        fmt::format("there is no option \"{}\"; write one of: commit_notices, {}, {}",
+                    name,
+                    fmt::join(std::views::keys(numbers), ", "),
+                    fmt::join(std::views::keys(durations), ", ")));
   }
+}
+
+void omit_rule(Session& session, Arguments& args) {
+  const std::span<const RuleDescription> rules = rule_descriptions();
+  const std::string name = args.empty() ? "" : args.take_word();
+  const auto found = std::ranges::find(rules, name, &RuleDescription::name);
+  if (found == rules.end()) {
+    throw CommandError(
+        fmt::format("there is no rule \"{}\"; write one of: {}",
+                    name,
+                    fmt::join(rules | std::views::transform(&RuleDescription::name), ", ")));
+  }
+  if (session.cluster.node_ids().empty()) {
+    throw CommandError("there are no servers yet; write this line at the end of the setup");
+  }
+  if (const std::optional<Rule> missing = session.cluster.missing_rule()) {
+    throw CommandError(
+        fmt::format("Raft already runs without {}, and only one rule can be missing; begin again "
+                    "with a command such as: cluster S1 S2 S3",
+                    description_of(*missing).title));
+  }
+  session.cluster.omit(found->rule);
 }
 
 // ---- Time ----
@@ -631,42 +657,107 @@ struct Command {
   std::string_view usage;
   void (*execute)(Session&, Arguments&);
   CommandKind kind = CommandKind::other;
+  std::string_view help{};  // Only the basic commands have one.
 
   std::string_view name() const { return usage.substr(0, usage.find(' ')); }
 };
 
 constexpr auto basic_commands = std::to_array<Command>({
-    {"cluster MEMBER...", make_cluster},
-    {"members MEMBER...", set_members},
-    {"log S TERM [TERM...]", make_log},
-    {"server S", make_server},
-    {"option NAME NUMBER", set_option},
+    {"cluster MEMBER...",
+     make_cluster,
+     CommandKind::other,
+     "Replaces all servers with new followers."},
+    {"members MEMBER...",
+     set_members,
+     CommandKind::other,
+     "Sets the members for the logs that the command log makes up."},
+    {"log S TERM [TERM...]",
+     make_log,
+     CommandKind::other,
+     "Starts S in the first TERM, with one write in its log for each further TERM."},
+    {"server S",
+     make_server,
+     CommandKind::other,
+     "Starts S with an empty disk, so that it can join."},
+    {"option NAME NUMBER",
+     set_option,
+     CommandKind::other,
+     "Sets an option, such as seed, for the servers that start afterward."},
+    {"without RULE",
+     omit_rule,
+     CommandKind::other,
+     "Takes one rule out of Raft, such as election-restriction."},
 
-    {"timeout S", fire_timer, CommandKind::control},
-    {"play MS", play, CommandKind::control},
+    {"timeout S",
+     fire_timer,
+     CommandKind::control,
+     "Makes the election timer of S expire, or makes a leader send heartbeats."},
+    {"play MS",
+     play,
+     CommandKind::control,
+     "Lets MS milliseconds pass, in which timers run and messages arrive."},
 
-    {"deliver MESSAGES", deliver, CommandKind::delivery},
-    {"drop MESSAGES", drop, CommandKind::control},
-    {"duplicate MESSAGES", duplicate, CommandKind::control},
-    {"stabilize [S...]", stabilize, CommandKind::delivery},
-    {"cut S [T...]", cut, CommandKind::control},
-    {"heal S [T...]", heal, CommandKind::control},
-    {"hold NAME MESSAGES", hold},
-    {"release NAME", release},
-    {"replay NAME", replay},
+    {"deliver MESSAGES",
+     deliver,
+     CommandKind::delivery,
+     "Delivers a message such as m12, or those on a link such as S1>S2 or S1>*."},
+    {"drop MESSAGES", drop, CommandKind::control, "Discards a message, or those on a link."},
+    {"duplicate MESSAGES",
+     duplicate,
+     CommandKind::control,
+     "Copies a message, or those on a link."},
+    {"stabilize [S...]",
+     stabilize,
+     CommandKind::delivery,
+     "Delivers all messages, or only those among the listed servers."},
+    {"cut S [T...]",
+     cut,
+     CommandKind::control,
+     "Cuts the links from S to each T, or to all other servers."},
+    {"heal S [T...]", heal, CommandKind::control, "Repairs those links. S may be *."},
+    {"hold NAME MESSAGES",
+     hold,
+     CommandKind::other,
+     "Moves messages out of the network into the list NAME."},
+    {"release NAME",
+     release,
+     CommandKind::other,
+     "Delivers the messages of the list NAME, and empties it."},
+    {"replay NAME",
+     replay,
+     CommandKind::other,
+     "Delivers copies of the messages of the list NAME."},
 
-    {"put S KEY=VALUE [as SESSION:N]", submit<take_put>, CommandKind::control},
-    {"delete S KEY [as SESSION:N]", submit<take_delete>},
-    {"get S KEY", submit<take_get>, CommandKind::control},
-    {"local_get S KEY", submit<take_local_get>, CommandKind::control},
-    {"join S T [MODE]", submit<take_join>},
-    {"promote S T", submit<take_promotion>},
-    {"remove S T", submit<take_removal>},
-    {"transfer S [T]", submit<take_transfer>},
-    {"open_session S NAME", submit<take_open_session>},
+    {"put S KEY=VALUE [as SESSION:N]",
+     submit<take_put>,
+     CommandKind::control,
+     "Writes a key at S."},
+    {"delete S KEY [as SESSION:N]", submit<take_delete>, CommandKind::other, "Deletes a key at S."},
+    {"get S KEY", submit<take_get>, CommandKind::control, "Reads a key at S linearizably."},
+    {"local_get S KEY",
+     submit<take_local_get>,
+     CommandKind::control,
+     "Reads what S has applied, which may be stale."},
+    {"join S T [MODE]", submit<take_join>, CommandKind::other, "Asks S to add the server T."},
+    {"promote S T",
+     submit<take_promotion>,
+     CommandKind::other,
+     "Asks S to make the learner T a voter."},
+    {"remove S T", submit<take_removal>, CommandKind::other, "Asks S to remove the member T."},
+    {"transfer S [T]",
+     submit<take_transfer>,
+     CommandKind::other,
+     "Asks S to transfer leadership to T, or to any voter."},
+    {"open_session S NAME",
+     submit<take_open_session>,
+     CommandKind::other,
+     "Opens a session, in which a retried write is applied only once."},
 
-    {"crash S", on_server<&ScenarioCluster::crash>, CommandKind::control},
-    {"start S", start, CommandKind::control},
+    {"crash S",
+     on_server<&ScenarioCluster::crash>,
+     CommandKind::control,
+     "Stops S. Its disk survives."},
+    {"start S", start, CommandKind::control, "Starts S from its disk."},
 });
 
 constexpr auto test_commands = std::to_array<Command>({
@@ -709,7 +800,9 @@ const Command& find_command(std::string_view name) {
     }
   }
   throw CommandError(
-      fmt::format("there is no command \"{}\"; see docs/reference/scenarios.md", name));
+      fmt::format("there is no command \"{}\"; write one of: {}",
+                  name,
+                  fmt::join(basic_commands | std::views::transform(&Command::name), ", ")));
 }
 
 std::vector<std::string_view> usages_of(std::span<const Command> commands) {
@@ -752,6 +845,10 @@ CommandKind kind_of_command(std::string_view line) {
   Arguments args(line);
   args.take_keyword("quiet");
   return args.empty() ? CommandKind::inspection : find_command(args.take_word()).kind;
+}
+
+std::string_view help_for(std::string_view usage) {
+  return find_command(usage.substr(0, usage.find(' '))).help;
 }
 
 std::vector<std::string_view> basic_command_usages() { return usages_of(basic_commands); }

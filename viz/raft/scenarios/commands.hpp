@@ -20,6 +20,7 @@
 //   commands.hpp          executes the commands
 //   scenario_cluster.hpp  runs the replicas with their clocks and disks
 //   network.hpp           holds the messages in flight
+//   omissions.hpp         takes one of Raft's rules out of the replicas
 //   observer.hpp          reports what happens, and broadcast.hpp does so to several observers
 //
 // Commands are validated, but a valid script can still set up a state that Raft never reaches and
@@ -80,5 +81,8 @@ CommandKind kind_of_command(std::string_view line);
 std::vector<std::string_view> basic_command_usages();
 std::vector<std::string_view> page_command_usages();  // The basic ones that are is_on_page().
 std::vector<std::string_view> test_command_usages();
+
+// Returns a sentence about the basic command that has this syntax.
+std::string_view help_for(std::string_view usage);
 
 }  // namespace graftd::scenarios

@@ -2,7 +2,9 @@
 
 #include "core/event/event.hpp"
 #include "core/kv/request.hpp"
+#include "core/raft/effects.hpp"
 #include "core/raft/message.hpp"
+#include "viz/raft/scenarios/omissions.hpp"
 
 #include <cstdint>
 #include <string>
@@ -62,6 +64,15 @@ class Observer {
 
   // Called while the server still runs.
   virtual void on_crash(const NodeId&) {}
+
+  // From now on, all servers lack the rule.
+  virtual void on_omission(Rule) {}
+
+  // The missing rule would have changed a decision of the server. Called just before on_idle().
+  virtual void on_deviation(const NodeId&, Rule) {}
+
+  // The disk of a server that crashes forgets this vote. Called after on_crash().
+  virtual void on_vote_lost(const NodeId&, const raft::HardState&) {}
 
   // All clocks are about to advance.
   virtual void before_time_passes() {}

@@ -15,7 +15,13 @@ void ScenarioCluster::clear() {
   handshakes_.clear();
   network.clear();
   now_ = {};
+  rules_.missing.reset();
   observer_.on_clear();
+}
+
+void ScenarioCluster::omit(Rule rule) {
+  rules_.missing = rule;
+  observer_.on_omission(rule);
 }
 
 void ScenarioCluster::add(const NodeId& id, StorageId storage_id, replica::RecoveredState content) {
@@ -74,6 +80,10 @@ void ScenarioCluster::crash(const NodeId& id) {
   Server& server = servers_.at(id);
   if (server.loop != nullptr) {
     observer_.on_crash(id);
+    if (rules_.missing == Rule::durable_vote && server.disk.hard_state().vote) {
+      observer_.on_vote_lost(id, server.disk.hard_state());
+      server.disk.lose_vote();
+    }
   }
   server.loop.reset();
   server.replica.reset();
@@ -168,6 +178,9 @@ void ScenarioCluster::run_until_idle(Server& server) {
     }
   } while (server.flush_due || (server.log_write && !server.log_held) ||
            (server.snapshot_write && !server.snapshot_held));
+  if (rules_.missing && rules_.take_deviation()) {
+    observer_.on_deviation(server.replica->raft().self, *rules_.missing);
+  }
   observer_.on_idle();
 }
 

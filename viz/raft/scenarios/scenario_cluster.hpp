@@ -28,14 +28,21 @@ class ScenarioCluster {
   static constexpr Duration latency = std::chrono::milliseconds(25);
 
   // `observer` must outlive this object.
-  explicit ScenarioCluster(Observer& observer) : network(observer), observer_(observer) {}
+  explicit ScenarioCluster(Observer& observer) : network(observer), observer_(observer) {
+    options.rules = &rules_;
+  }
 
   replica::Options options;             // Used by later calls of start().
   bool carries_commit_notices = false;  // If false, the network loses them.
   bool evicts_values = false;           // If true, reads of saved values can need finish_load().
 
-  // Removes all servers, messages and cuts, and sets now() to 0.
+  // Removes all servers, messages and cuts, restores a missing rule, and sets now() to 0.
   void clear();
+  // Takes `rule` out of all servers, including those that are running.
+  void omit(Rule rule);
+
+  std::optional<Rule> missing_rule() const { return rules_.missing; }
+
   // Adds a stopped server whose disk holds `content`, replacing any server with this ID. The new
   // server continues the incarnation numbers of the old one but has no record of them, like an old
   // copy of a data directory.
@@ -166,6 +173,7 @@ class ScenarioCluster {
   void complete_snapshot_write(Server& server) const;
 
   Observer& observer_;
+  Omissions rules_;
   Duration now_{};
   std::map<NodeId, Server> servers_;
   std::set<std::pair<NodeId, NodeId>> handshakes_;  // Contains each pair in both orders.

@@ -8,8 +8,10 @@ namespace graftd::scenarios {
 
 namespace {
 
+// No command has a colon in its first word, so such a word is a heading, even if it is misspelled.
 bool is_prose(std::string_view line) {
-  return line.empty() || line.front() == '#' || (line.front() >= 'A' && line.front() <= 'Z');
+  return line.empty() || line.front() == '#' || (line.front() >= 'A' && line.front() <= 'Z') ||
+         line.substr(0, line.find(' ')).ends_with(':');
 }
 
 std::string_view take_line(std::string_view& text) {

@@ -21,8 +21,8 @@ struct Line {
 //   ---
 //   n0: follower t1, log 1, commit 0, vote none
 struct Block {
-  // The empty lines, the comments, and the lines that begin with a capital letter, which only a
-  // lesson interprets (viz/raft/lessons/outline.hpp).
+  // The empty lines, the comments, and the lines that begin with a capital letter or a heading,
+  // which only a lesson interprets (viz/raft/lessons/outline.hpp).
   std::vector<Line> prose;
   std::vector<Line> commands;
   std::string expected;       // Each line ends with a newline. Empty if there is no "---".

@@ -134,6 +134,9 @@ class Disk {
   // none.
   const ConfigurationEntry& configuration() const { return configurations_.back(); }
 
+  // Forgets the vote, as a store would that never wrote it. Only the lessons do this.
+  void lose_vote() { hard_state_.vote.reset(); }
+
   // Forgets LogWrite::commit, which a store need not keep.
   void lose_commit_index() { commit_ = {}; }
 

@@ -31,7 +31,7 @@ class Lessons(unittest.TestCase):
     def setUp(self):
         self.directory = self.enterContext(tempfile.TemporaryDirectory(prefix="graftd-lessons-"))
 
-    def test_every_lesson_replays_without_breaking_an_invariant(self):
+    def test_only_a_lesson_without_a_rule_breaks_an_invariant(self):
         for arguments in (["lessons"], []):
             with Vizor(self.directory, *arguments) as vizor:
                 course = vizor.get_json("/api/lessons")["course"]
@@ -40,7 +40,11 @@ class Lessons(unittest.TestCase):
                     result = replay(vizor, lesson["text"].encode()).json()
                     # The checker has not seen the history of the logs that a lesson makes up.
                     bad = ["violated"] if "\nlog " in lesson["text"] else ["violated", "unknown"]
-                    self.assertTrue(result["title"] and result["source"], lesson["id"])
+                    self.assertTrue(result["title"] and result["chapter"] and result["source"], lesson["id"])
+                    if "\nwithout " in lesson["text"]:
+                        self.assertEqual(result["exercise"]["goal"], [result["broken"]["title"] + " is broken"])
+                        self.assertTrue(result["missing_rule"] and result["damage"], lesson["id"])
+                        continue
                     self.assertEqual([check for check in result["checks"] if check["verdict"] in bad], [], lesson["id"])
 
     def test_each_exercise_is_unsolved_at_its_start_and_has_a_solution_or_a_right_reason(self):
@@ -60,6 +64,7 @@ class Lessons(unittest.TestCase):
         with Vizor(self.directory, "lessons") as vizor:
             course = vizor.get_json("/api/lessons")["course"]
         self.assertLessEqual(IDS_OF_0_2_0, {each["id"] for each in course})
+        self.assertEqual(course[-1]["id"], "free-play")
         answers = [line for each in course for line in each["text"].split("\n") if line in ("Right: Yes", "Right: No")]
         self.assertTrue(1 / 3 <= answers.count("Right: No") / len(answers) <= 2 / 3, answers)
 
