@@ -18,7 +18,7 @@ const EXPLANATION =
 
 /** @param {import("./session.js").Session} session */
 export function invariantsButton(session) {
-  const broken = session.replay?.checks.find(({ verdict }) => verdict === "violated");
+  const broken = session.replay?.broken;
   const onClick = () =>
     openDialog("Invariants", () => [
       h("p", {}, EXPLANATION),
@@ -32,7 +32,7 @@ export function invariantsButton(session) {
   );
 }
 
-/** @param {import("./types.js").Replay["checks"][0]} check */
+/** @param {import("./types.js").Check} check */
 function describeCheck({ title, verdict, violation }) {
   const parts = [h("b", {}, title), ` ${VERDICTS[verdict]}. `, muted(sanitize(violation, 300))];
   return h("li", { class: verdict === "violated" ? "level-bad" : "" }, parts);

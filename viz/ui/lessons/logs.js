@@ -16,6 +16,7 @@ const LABEL_MAX = 14;
 const COLUMNS_MIN = 4;
 
 /** @typedef {import("./types.js").Server} Server */
+/** @typedef {import("./types.js").Damage} Damage */
 /** @typedef {(entry: import("./types.js").Entry|null) => string} Labeler null is in a snapshot. */
 /** @typedef {{name: string, labelOf: Labeler, termPx: number}} CellStyle */
 
@@ -35,7 +36,7 @@ const NARROW = {
 
 /** @param {import("./stage.js").Shown} props */
 export function Logs({ replay, moment }) {
-  const { servers } = moment.state;
+  const { servers, damage } = moment.state;
   const ref = useRef(/** @type {HTMLDivElement|null} */ (null));
   const room = useSize(ref).width / stageZoom() - NAME_PX;
   /** How many indexes the student has paged back from the end. */
@@ -52,7 +53,7 @@ export function Logs({ replay, moment }) {
     const { match = 0, next = 0 } = leader?.progress?.[name] ?? {};
     const cells = widths.map((_, column) => {
       const index = first + column;
-      const cell = describeCell(server, index, style.labelOf);
+      const cell = markLoss(describeCell(server, index, style.labelOf), name, index, damage);
       return {
         ...cell,
         marks: classes({ match: index === match, next: index === next }, cell.marks),
@@ -73,6 +74,7 @@ export function Logs({ replay, moment }) {
     { ref, class: "logs" },
     panelHead("Logs", h("span", { class: "key" }, legend), pager),
     h(LogTable, { rows, first, widths, cellStyle: style.name }),
+    damage?.entries.length ? describeLoss(damage) : null,
     h(
       "p",
       { class: classes({ empty: !leader }, "key progress") },
@@ -81,6 +83,30 @@ export function Logs({ replay, moment }) {
       legendItem("next", "to send (nextIndex)"),
     ),
   );
+}
+
+/** @param {Damage} damage */
+function describeLoss({ servers, entries }) {
+  const names = entries.map(
+    ({ index, content }) => `${sanitize(content, LABEL_MAX)} (entry ${index})`,
+  );
+  const text = `Committed, but lost by the leader ${servers.join()}: ${names.join(", ")}`;
+  return h("p", { id: "loss", class: "level-bad" }, sanitize(text, 120));
+}
+
+/**
+ * Marks the copies of a lost entry, and its place in the log of the leader that lacks it.
+ * @param {import("../views/stage/log_table.js").Cell} cell
+ * @param {string} name
+ * @param {number} index
+ * @param {Damage|undefined} damage
+ */
+function markLoss(cell, name, index, damage) {
+  const lost = damage?.entries.find((entry) => entry.index === index);
+  if (!lost) return cell;
+  const isCopy = cell.term === lost.term;
+  const marks = { "lost-entry": isCopy, "lacks-entry": !isCopy && damage?.servers.includes(name) };
+  return { ...cell, marks: classes(marks, cell.marks) };
 }
 
 /**

@@ -7,15 +7,12 @@ import { classes } from "../views/stage/parts.js";
 import { Controls } from "./controls.js";
 import { ExerciseBox } from "./exercise.js";
 import { markUp, paragraphs, verdict } from "./prose.js";
-import { titleOf } from "./session.js";
+import { titleOf } from "./script.js";
 
 /** @typedef {import("./session.js").Session} Session */
 /** @typedef {import("./types.js").Step} Step */
 
 const FOREIGN = "Not from the course: a link or a file has brought its own script.";
-
-/** The student's answer to each question. @type {WeakMap<Step, number>} */
-const guesses = new WeakMap();
 
 /** @param {{session: Session}} props */
 export function Narration({ session }) {
@@ -33,12 +30,15 @@ export function Narration({ session }) {
     ref.current?.scrollTo(0, 0);
     scrollTo(0, 0);
   }, [present, isPlayed, isExperiment]);
+  useLayoutEffect(() => {
+    if (error !== "") document.getElementById("error")?.scrollIntoView({ block: "nearest" });
+  }, [error]);
   const offer = missing && h("p", { class: "aside" }, "Or click the messages to deliver them.");
   const body = [
-    !open && present && describeGuess(present),
+    !open && present && describeGuess(present.answers[session.guess]),
     paragraphs(told?.text ?? ""),
-    open && drawQuestion(open, null),
-    asked && drawQuestion(asked, () => session.playStep(step + 1), offer),
+    open && drawQuestion(open, session.guess, null),
+    asked && drawQuestion(asked, -1, (guess) => session.playStep(step + 1, guess), offer),
   ];
   const exercise = outline?.exercise;
   const text = h(
@@ -56,40 +56,54 @@ export function Narration({ session }) {
     "section",
     { class: "narration", "aria-label": "lesson" },
     text,
-    h("p", { id: "own", class: "muted" }, describeOwnCommands(session)),
+    h("p", { id: "own", class: "muted" }, outline && drawOwnWork(session)),
     h("p", { id: "error", class: "error", role: "alert" }, sanitize(error, 600)),
     outline && h(Controls, { session, outline }),
   );
 }
 
-/** @param {Session} session */
-function describeOwnCommands({ outline, commands, isExperiment, missing }) {
-  if (commands.length === 0) return "";
-  if (!isExperiment) return `You are taking the next step by hand: ${missing?.length} to go.`;
-  const count = countOf(commands.length, "action");
-  return `Your ${outline?.exercise ? "attempt" : "experiment"} has ${count}. Back undoes one.`;
+/**
+ * Returns the student's commands with the way back to the lesson, or else the way back to them.
+ * @param {Session} session
+ */
+function drawOwnWork(session) {
+  const { lesson, outline, step, commands, isExperiment, missing } = session;
+  const noun = outline?.exercise ? "attempt" : "experiment";
+  if (isExperiment) {
+    const onClick = () => session.goTo(step);
+    const label = outline?.exercise && step === 1 ? "Start over" : "Rejoin";
+    return [
+      h("span", {}, `Your ${noun} has ${countOf(commands.length, "action")}.`),
+      h("button", { key: "leave", class: "leave", onClick }, label),
+    ];
+  }
+  if (commands.length > 0) return `You are taking the next step by hand: ${missing?.length} to go.`;
+  const solution = lesson && session.solutionOf(lesson);
+  const kept = solution ?? session.latestExperiment;
+  if (!kept || kept.step !== step) return null;
+  const onClick = () => session.restore(kept);
+  return h("button", { key: "restore", onClick }, `Restore your ${solution ? "solution" : noun}`);
 }
 
-/** @param {Step} step */
-function describeGuess(step) {
-  const guess = step.answers[guesses.get(step) ?? -1];
+/** @param {import("./types.js").Answer|undefined} guess */
+function describeGuess(guess) {
   const text = guess?.is_right ? "Your prediction was right." : "It turned out otherwise.";
   return guess && verdict(guess.is_right, text);
 }
 
 /**
  * @param {Step} step
- * @param {(() => void)|null} onAnswer Null if the question is closed.
+ * @param {number} guess The position of the chosen answer, or -1.
+ * @param {((guess: number) => void)|null} onAnswer Null if the question is closed.
  * @param {import("../core/html.js").Children} [note]
  */
-function drawQuestion(step, onAnswer, note) {
+function drawQuestion(step, guess, onAnswer, note) {
   const answers = step.answers.map(({ text }, i) => {
     const onClick = () => {
-      guesses.set(step, i);
       document.getElementById("next")?.focus({ preventScroll: true });
-      onAnswer?.();
+      onAnswer?.(i);
     };
-    const marks = classes({ chosen: !onAnswer && guesses.get(step) === i });
+    const marks = classes({ chosen: guess === i });
     return h("button", { class: marks, disabled: !onAnswer, onClick }, sanitize(text, 200));
   });
   return h(

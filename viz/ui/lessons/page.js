@@ -10,14 +10,18 @@ import { h, render } from "../core/html.js";
 import { page } from "../core/page.js";
 import { sanitize } from "../core/sanitize.js";
 import { initTheme } from "../core/theme.js";
-import { selectBox } from "./controls.js";
+import { SPEEDS } from "./controls.js";
+import { lessonList, workButton } from "./course.js";
 import { Diagram } from "./diagram.js";
 import { invariantsButton } from "./invariants.js";
+import { writeAddress } from "./link.js";
 import { Logs } from "./logs.js";
 import { Narration } from "./narration.js";
+import { Progress } from "./progress.js";
 import { Rounds } from "./rounds.js";
-import { Session, titleOf } from "./session.js";
-import { sharingButtons } from "./sharing.js";
+import { titleOf } from "./script.js";
+import { Session } from "./session.js";
+import { Sharing } from "./sharing.js";
 import { Stage } from "./stage.js";
 
 /**
@@ -28,22 +32,39 @@ import { Stage } from "./stage.js";
 export function startLessons(engine, hasCluster) {
   initTheme();
   const reducedMotion = matchMedia("(prefers-reduced-motion: reduce)");
-  const session = new Session(engine, new Rounds(draw, () => !reducedMotion.matches), draw);
+  const rounds = new Rounds(draw, () => !reducedMotion.matches);
+  const progress = new Progress(() => localStorage);
+  if (SPEEDS.has(progress.speed)) rounds.speed = progress.speed;
+  const session = new Session(engine, rounds, progress, draw);
 
   function draw() {
     render([drawHeader(session, hasCluster), drawMain(session), h(Dialogs, {})], document.body);
     if (!session.lesson) return;
     document.title = `${sanitize(titleOf(session.lesson), 80)} · graftd lessons`;
     // Browsers limit how often the address may change.
-    if (!session.isPlaying && !session.isBusy) updateAddress(session.fragment(false));
+    if (!session.isPlaying && !session.isBusy) updateAddress(writeAddress(session.localPosition));
   }
 
   page.changed = draw;
   addEventListener("hashchange", () => void session.load(location.hash));
   matchMedia("(prefers-color-scheme: dark)").addEventListener("change", draw);
+  addEventListener("storage", draw); // Another tab may have solved an exercise.
+  guardDoubleClicks();
   document.body.replaceChildren();
   draw();
   void session.load(location.hash);
+}
+
+/** Ignores the rest of a double click if its first click has put another button in its place. */
+function guardDoubleClicks() {
+  let first = "";
+  const guard = (/** @type {MouseEvent} */ event) => {
+    const button = event.target instanceof Element ? event.target.closest("button") : null;
+    const label = button?.textContent ?? "";
+    if (event.detail <= 1) first = label;
+    else if (button && label !== first) event.stopPropagation();
+  };
+  addEventListener("click", guard, { capture: true });
 }
 
 /**
@@ -51,24 +72,16 @@ export function startLessons(engine, hasCluster) {
  * @param {boolean} hasCluster
  */
 function drawHeader(session, hasCluster) {
-  const { lessons, lesson, replay } = session;
-  const shown = lesson && !lessons.includes(lesson) ? [...lessons, lesson] : lessons;
-  const course = selectBox(
-    { id: "course", "aria-label": "lesson" },
-    shown.map((each, i) => [i, `${i + 1}. ${sanitize(titleOf(each), 60)}`]),
-    lesson ? shown.indexOf(lesson) : -1,
-    (position) => lessons[position] && void session.open(lessons[position]),
-  );
   return h(
     "header",
     { class: "top" },
     h("div", { class: "brand" }, h("b", {}, "graftd"), " ", h("span", {}, "lessons")),
-    course,
+    h("div", { class: "course" }, lessonList(session), workButton(session)),
     h(
       "nav",
       { class: "tools", "aria-label": "page" },
-      replay && invariantsButton(session),
-      sharingButtons(session),
+      session.replay && invariantsButton(session),
+      h(Sharing, { session }),
       hasCluster && h("a", { id: "cluster", href: "./" }, "Back to the cluster"),
     ),
   );
@@ -92,7 +105,7 @@ function drawMain(session) {
 }
 
 /**
- * If a move has discarded the student's commands, the browser's Back button restores them.
+ * If a move has left the student's commands, the browser's Back button restores them.
  * @param {string} fragment
  */
 function updateAddress(fragment) {

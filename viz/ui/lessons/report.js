@@ -2,10 +2,12 @@
 
 import { h, useLayoutEffect, useMemo, useRef } from "../core/html.js";
 import { sanitize } from "../core/sanitize.js";
-import { pagerButton, requestRow } from "../views/stage/parts.js";
+import { classes, pagerButton, requestRow } from "../views/stage/parts.js";
 
 /** The simulated time for which Play keeps the sentences of the previous round. */
 const RECENT_US = 250_000;
+/** The engine begins a sentence with this if it tells what a missing rule would have done. */
+const RULE_PREFIX = "With the rule, ";
 /** @type {Record<string, string>} */
 const RESULT_LEVELS = { "": "wait", refused: "bad", unknown: "warn" };
 
@@ -28,7 +30,13 @@ export function Report({ session, moment, hidden }) {
   }, [state]);
   const sentences = [
     before.map((text) => h("li", { class: "muted" }, sanitize(text, 300))),
-    state.sentences.map((text) => h("li", {}, sanitize(text, 300))),
+    state.sentences.map((text) => {
+      const marks = {
+        "with-rule": text.startsWith(RULE_PREFIX),
+        damage: text === state.damage?.text,
+      };
+      return h("li", { class: classes(marks) }, sanitize(text, 300));
+    }),
   ];
   const calls = h("ol", { id: "requests" }, state.calls.map(describeCall));
   const pager = h(
@@ -52,12 +60,16 @@ export function Report({ session, moment, hidden }) {
  * @param {import("./types.js").Call} call
  * @param {number} position
  */
-function describeCall({ request, node, result, reason, is_stale: isStale }, position) {
+function describeCall(
+  { request, node, result, reason, is_stale: isStale, is_lost: isLost },
+  position,
+) {
   const outcome = {
     level: isStale ? "warn" : (RESULT_LEVELS[result] ?? "ok"),
     result: sanitize(result, 40) || "waiting",
     reason: isStale ? "stale" : reason,
   };
+  if (isLost) Object.assign(outcome, { level: "bad", result: `${result}, but lost`, reason: "" });
   return requestRow(`Client at ${node}: ${sanitize(request, 40)}`, outcome, position);
 }
 

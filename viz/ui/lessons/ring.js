@@ -17,6 +17,11 @@ const SIZES = {
   low: { radius: 20, labelHeight: 42, margin: 44, stretch: 2 },
 };
 const LOW_PX = 300;
+/**
+ * The part of its arc that a timer keeps until it fires. A script can let time pass without running
+ * the timers, but the picture must not show one that has run out without an effect.
+ */
+const TIMER_LEFT_MIN = 0.1;
 
 /** @typedef {import("./types.js").State} State */
 /** @typedef {import("./types.js").Server} Server */
@@ -35,7 +40,7 @@ const LOW_PX = 300;
 /** @param {Props} props */
 export function Ring(props) {
   const { moment, choice, choose } = props;
-  const { servers, messages } = moment.state;
+  const { servers, messages, damage } = moment.state;
   const ref = useRef(/** @type {HTMLDivElement|null} */ (null));
   const size = useSize(ref);
   const names = servers.map(({ name }) => name);
@@ -59,8 +64,12 @@ export function Ring(props) {
       node: { ...server, state: trouble },
       layout,
       remark: remarkOf(server, trouble),
-      timerLeft: isVoter(server) && timerUs ? 1 - elapsedUs / timerUs : 0,
-      marks: { voted: voters.includes(server), "is-removed": server.is_removed },
+      timerLeft: isVoter(server) && timerUs ? Math.max(1 - elapsedUs / timerUs, TIMER_LEFT_MIN) : 0,
+      marks: {
+        voted: voters.includes(server),
+        "is-removed": server.is_removed,
+        damaged: damage?.servers.includes(name) ?? false,
+      },
       isChosen: choice?.kind === "server" && choice.name === name,
       onClick: () => choose({ kind: "server", name }),
     });

@@ -2,10 +2,11 @@
 // each of them also works with text in a dialog.
 
 import { closeDialog, openDialog } from "../core/dialogs.js";
-import { h } from "../core/html.js";
+import { h, useEffect, useState } from "../core/html.js";
 import { page } from "../core/page.js";
 import { readText } from "../core/text_file.js";
 import { CopyButton, saveFile } from "../views/copy.js";
+import { findLink, LinkError, writeLink } from "./link.js";
 
 /** @typedef {import("./session.js").Session} Session */
 /** @typedef {{currentTarget: HTMLTextAreaElement}} BoxEvent */
@@ -13,36 +14,64 @@ import { CopyButton, saveFile } from "../views/copy.js";
 /** More than an engine accepts, so a file that is cut off here is refused. */
 const FILE_BYTES_MAX = 1 << 20;
 
-const NO_SCRIPT =
-  "This is neither a script nor a link from Copy link, which has #lesson= or #script= in it. " +
-  "Paste all of it.";
+const NOTICE_MS = 10_000;
+
+const NO_SCRIPT = "This is neither a script nor a link from Copy link. Paste all of it.";
+const MUST_BE_PASTED =
+  "This course is on your own computer, so a click on the link will not work elsewhere. " +
+  "Its recipient pastes it into “Open” in any copy of the course.";
+const HAS_OWN_ANSWER = "The link has your own answer, and not the explanation.";
 
 /** The text in the dialog Open, and why it or the chosen file was refused. */
 const opening = { text: "", problem: "" };
 
-/** @param {Session} session */
-export function sharingButtons(session) {
-  const link = () => addressOfPage() + session.fragment(true);
+/** @param {{session: Session}} props */
+export function Sharing({ session }) {
+  const [notice, setNotice] = useState("");
+  useEffect(() => {
+    const timer = setTimeout(() => setNotice(""), NOTICE_MS);
+    return () => clearTimeout(timer);
+  }, [notice]);
+  const link = () => addressOfPage() + writeLink(session.ownAnswer ?? session.position);
+  const onCopied = () => {
+    const remarks = [session.ownAnswer && HAS_OWN_ANSWER, isOnThisComputer() && MUST_BE_PASTED];
+    setNotice(remarks.filter(Boolean).join(" "));
+  };
+  const disabled = !session.lesson;
   const onFailure = () =>
     showText("This page may not use the clipboard. Copy the link from here.", link());
   const onChange = (/** @type {{currentTarget: HTMLInputElement}} */ { currentTarget }) =>
     void openFile(session, currentTarget);
   return [
-    h(CopyButton, { id: "link", class: "", label: "Copy link", text: link, onFailure }),
-    h("button", { id: "save", onClick: () => save(session) }, "Save"),
+    h(CopyButton, {
+      id: "link",
+      class: "",
+      label: "Copy link",
+      text: link,
+      disabled,
+      onCopied,
+      onFailure,
+    }),
+    h("button", { id: "save", disabled, onClick: () => save(session) }, "Save"),
     h("button", { id: "open", onClick: () => askForScript(session) }, "Open"),
     h("input", { id: "file", type: "file", hidden: true, onChange }),
+    h("p", { id: "notice", role: "status" }, notice),
   ];
 }
 
 /** @param {Session} session */
 function save(session) {
   const name = `${session.lesson?.id || "experiment"}.scenario`;
-  saveFile(name, "text/plain", session.script());
+  saveFile(name, "text/plain", session.savedScript());
   // A frame or another sandbox, which has no origin, cannot find out if it may download.
   const isSandboxed = window.origin === "null" && location.protocol !== "file:";
   if (window === top && !isSandboxed) return;
-  showText(`If ${name} was not downloaded, copy its text from here.`, session.script());
+  showText(`If ${name} was not downloaded, copy its text from here.`, session.savedScript());
+}
+
+function isOnThisComputer() {
+  const { protocol, hostname } = location;
+  return !protocol.startsWith("http") || /^(localhost|127\.[\d.]+|\[::1\])$/.test(hostname);
 }
 
 /** Leaves out what may be private: the folder on a disk, and a course site's signed query. */
@@ -63,16 +92,6 @@ function showText(explanation, value) {
     h("p", {}, `${explanation} Open takes it back.`),
     h("textarea", { ...box, onFocus }),
   ]);
-}
-
-/**
- * Returns the fragment of a pasted link, if the text is one. The rest is not read, so the link may
- * be from any copy of the course. A mail program may have wrapped it, or put it in brackets.
- * @param {string} text
- */
-function findFragment(text) {
-  const [beforeSignature = ""] = text.split(/\n\s*\n/);
-  return /^[^#]*(#(?:lesson|script)=[^>")]*)/.exec(beforeSignature.replace(/\s/g, ""))?.[1];
 }
 
 /** @param {Session} session */
@@ -102,7 +121,13 @@ function refuse(problem) {
 /** @param {Session} session */
 function openText(session) {
   const text = opening.text.trim();
-  const fragment = findFragment(text);
+  let fragment;
+  try {
+    fragment = findLink(text);
+  } catch (error) {
+    if (!(error instanceof LinkError)) throw error;
+    return refuse(error.message);
+  }
   if (!fragment && !/\n|^\w+ /.test(text)) return refuse(NO_SCRIPT);
   closeDialog();
   void (fragment ? session.load(fragment) : session.open({ id: "", text }));

@@ -5,6 +5,7 @@ import { h, useRef } from "../core/html.js";
 import { countOf } from "../core/time.js";
 import { classes, useDocumentEvent } from "../views/stage/parts.js";
 import { Card } from "./cards.js";
+import { missingRuleLabel } from "./missing_rule.js";
 import { Report } from "./report.js";
 import { Ring } from "./ring.js";
 import { useStateOf } from "./state.js";
@@ -26,6 +27,7 @@ export function Stage({ session, replay, moment }) {
   return h(
     "section",
     { class: classes({ playing: isPlaying }, "stage-nodes"), "aria-label": "servers" },
+    replay.missing_rule && missingRuleLabel(replay.missing_rule),
     h(
       "div",
       { class: "panel-head" },

@@ -65,9 +65,33 @@
  */
 
 /**
- * @typedef {{request: string, node: string, result: string, reason: string, is_stale: boolean}}
- *   Call See ClientLog in viz/raft/lessons/observers.hpp.
+ * @typedef {object} Call See ClientLog in viz/raft/lessons/observers.hpp.
+ * @property {string} request
+ * @property {string} node
+ * @property {string} result
+ * @property {string} reason
+ * @property {boolean} is_stale
+ * @property {boolean} [is_lost] True if the write got "OK", and its entry is lost.
  */
+
+/**
+ * @typedef {object} Rule A rule of Raft that `without` can remove.
+ * @property {string} name The argument of `without`.
+ * @property {string} title It follows the words "Raft without".
+ * @property {string} paper A quotation.
+ * @property {string} source The section of the paper.
+ * @property {string} ours
+ */
+
+/**
+ * @typedef {object} Damage The latest harm that a missing rule has done.
+ * @property {string} text
+ * @property {string[]} servers Both leaders of a term, the server that has answered a stale read,
+ *   or the leader that lacks `entries`.
+ * @property {{index: number, term: number, content: string}[]} entries They were committed.
+ */
+
+/** @typedef {{title: string, verdict: string, violation: string}} Check */
 
 /**
  * @typedef {object} State The cluster after a round.
@@ -77,6 +101,7 @@
  * @property {[string, string][]} cuts
  * @property {Call[]} calls
  * @property {string[]} sentences What has happened in the round.
+ * @property {Damage} [damage]
  * @property {boolean} is_goal_met True if an exercise's goal has held at any time so far.
  */
 
@@ -87,11 +112,14 @@
  * @property {Step[]} steps
  * @property {Exercise} [exercise]
  * @property {string[]} commands The syntax of each command of the language.
+ * @property {{usage: string, text: string}[]} help What each of `commands` does.
+ * @property {Rule} [missing_rule]
  * @property {number} latency_us The time that a message takes during Play.
  * @property {State[]} earlier_states The state before each round of the last step. There are none
  *   for a setup, or if a state is too large.
  * @property {Record<string, any>[]} diagram See viz/raft/lessons/observers.hpp.
- * @property {{title: string, verdict: string, violation: string}[]} checks
+ * @property {Check[]} checks
+ * @property {Check} [broken] The most telling of the checks that are violated.
  */
 
 /** @typedef {State & Story} Replay */

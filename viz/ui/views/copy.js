@@ -28,10 +28,10 @@ export async function copyText(text) {
 
 /**
  * A button that copies a text, and briefly shows the outcome. Other properties go to the element.
- * @param {{text: string|(() => string), label: string, onFailure?: () => void,
- *   [name: string]: unknown}} props
+ * @param {{text: string|(() => string), label: string, onCopied?: () => void,
+ *   onFailure?: () => void, [name: string]: unknown}} props
  */
-export function CopyButton({ text, label, onFailure, ...rest }) {
+export function CopyButton({ text, label, onCopied, onFailure, ...rest }) {
   const [outcome, setOutcome] = useState("");
   useEffect(() => {
     const timer = setTimeout(() => setOutcome(""), FEEDBACK_MS);
@@ -40,7 +40,8 @@ export function CopyButton({ text, label, onFailure, ...rest }) {
   const onClick = async () => {
     const copied = await copyText(typeof text === "string" ? text : text());
     setOutcome(copied ? "Copied" : "Copy failed");
-    if (!copied) onFailure?.();
+    if (copied) onCopied?.();
+    else onFailure?.();
   };
   return h("button", { type: "button", class: "small", ...rest, onClick }, outcome || label);
 }

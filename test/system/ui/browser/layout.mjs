@@ -47,11 +47,10 @@ export function layoutProblems() {
     return visible;
   };
 
-  // In a narrow window, the page of the lessons scrolls beneath an opaque bar of buttons.
-  const bar = [...document.querySelectorAll(".moves")].find(
-    (each) => getComputedStyle(each).position === "fixed",
+  // In a narrow window, the page of the lessons scrolls beneath opaque bars.
+  const bars = [...document.querySelectorAll(".moves, .dock, #missing-rule")].filter((each) =>
+    ["fixed", "sticky"].includes(getComputedStyle(each).position),
   );
-  const barTop = bar?.getBoundingClientRect().top ?? Infinity;
 
   const texts = [];
   const walker = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
@@ -78,8 +77,12 @@ export function layoutProblems() {
     for (const rect of range.getClientRects()) {
       if (rect.left < -SLACK_PX) problems.add(`left of the window: ${text}`);
       const visible = visibleRect(element, rect);
-      if (!bar?.contains(element) && visible.top < innerHeight)
-        visible.bottom = Math.min(visible.bottom, barTop);
+      for (const bar of bars.filter((each) => !each.contains(element))) {
+        const { top, bottom } = bar.getBoundingClientRect();
+        if (visible.top >= bottom || visible.bottom <= top) continue;
+        if (visible.top < top) visible.bottom = top;
+        else visible.top = bottom;
+      }
       if (visible.right - visible.left < SLACK_PX || visible.bottom - visible.top < SLACK_PX) {
         continue;
       }

@@ -36,8 +36,9 @@ export async function followLink(page, link) {
 export async function openFile(page, path) {
   await followLink(page, "#lesson=free-play");
   await page.setInputFiles("#file", path);
-  await until(`open ${path}`, () => page.evaluate(() => location.hash.startsWith("#script=")));
-  await followLink(page, `${page.url()}&step=1000`);
+  await until(`open ${path}`, () => page.evaluate(() => location.hash.includes("script=")));
+  const script = new URLSearchParams(new URL(page.url()).hash.slice(1)).get("script");
+  await followLink(page, `#${new URLSearchParams({ script, step: 1000 })}`);
 }
 
 function describeServer(server) {

@@ -23,6 +23,8 @@ export async function open(t, url, { viewport = PROJECTOR, reducedMotion = "redu
   await page.emulateMedia({ reducedMotion });
   t.after(async () => {
     const found = await problems();
+    // The tabs share a browser, in which the course's file always has the same storage.
+    await page.evaluate(() => localStorage.clear()).catch(() => {});
     await page.close();
     assert.deepEqual(found, []);
   });
@@ -61,6 +63,26 @@ export async function type(page, command) {
   await page.getByLabel("command").fill(command);
   await change(page, () => page.keyboard.press("Enter"));
   await skipRounds(page);
+}
+
+export async function paste(page, text) {
+  if (!(await page.isVisible("dialog[open]"))) await button(page, "Open").click();
+  await page.getByLabel("link or script").fill(text);
+  await button(page, "Open this text").click();
+}
+
+export async function copyLink(page) {
+  await page.bringToFront();
+  await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
+  await page.evaluate(() => navigator.clipboard.writeText(""));
+  await page.click("#link");
+  return until("copy", () => page.evaluate(() => navigator.clipboard.readText()));
+}
+
+// Presses Save, and returns the path of the file.
+export async function save(page) {
+  const [download] = await Promise.all([page.waitForEvent("download"), page.click("#save")]);
+  return download.path();
 }
 
 export async function goTo(page, id, step) {

@@ -15,6 +15,7 @@ import {
   goTo,
   move,
   open,
+  paste,
   startLessons,
   stateOf,
   type,
@@ -68,7 +69,7 @@ test(
     const course = await courseOf(lessons.vizor);
     const page = await open(t, lessons.url);
     await page.getByLabel("speed").selectOption("By hand");
-    for (const { id, steps, exercise } of course) {
+    for (const { id, steps, exercise, missing_rule: rule } of course) {
       await until(`open ${id}`, () => page.url().endsWith(`#lesson=${id}`));
       assert.ok(
         steps.some(({ question }) => question) || exercise || id === "free-play",
@@ -91,11 +92,17 @@ test(
           if (isLast) break;
           await page.keyboard.press("PageDown");
         }
+        assert.equal(await page.isVisible("#missing-rule"), rule !== undefined, id);
+        if (rule && i > 0) continue;
         assert.equal(
           await page.textContent("#invariants"),
           "No invariant is broken",
           `${id}, step ${i + 1}`,
         );
+      }
+      if (rule) {
+        assert.equal(await page.textContent("#missing-rule"), `Raft without ${rule.title}`);
+        assert.equal(await page.textContent("#invariants"), exercise.goal[0]);
       }
       if (id !== course.at(-1).id) await button(page, "Next lesson").click();
     }
@@ -193,7 +200,7 @@ test(
     for (const command of ["duplicate S1>S4", "drop S1>S4 1", "stabilize"])
       await type(page, command);
     assert.match(await page.innerText(".lesson-text"), /Each candidate has two votes now\.\s*$/);
-    assert.equal(await page.textContent("#next"), "Rejoin");
+    assert.equal(await button(page, "Rejoin").isVisible(), true);
   },
 );
 
@@ -231,7 +238,6 @@ test("every exercise is solved, and its link and file are the solution", { skip 
     ]);
     await change(link, async () => link.setInputFiles("#file", await download.path()));
     assert.equal(await link.isVisible("#origin"), true);
-    await change(link, () => link.getByRole("slider").press("End"));
     assert.match(await link.innerText(".goal"), solved, id);
     await page.bringToFront();
   }
@@ -287,7 +293,7 @@ test("Play continues after a card's command, and a key pauses it", { skip }, asy
   await button(page, "Crash").click();
   await page.waitForSelector('[data-role="leader"]:not([data-node="S1"])');
   await change(page, () => page.keyboard.press("."));
-  assert.match(page.url(), /do=play\+\d+&do=crash\+S1&do=play\+\d+$/);
+  assert.match(page.url(), /do=play\+\d+&do=crash\+S1&do=play\+\d+&sum=/);
 });
 
 test("on a phone, each question and its picture fit one screen", { skip }, async (t) => {
@@ -391,10 +397,10 @@ test(
       /^---$/m,
       "it would swallow added lines",
     );
-    const saved = await open(t, `${(await startLessons(t, await download.path())).url}#step=99`);
+    const saved = await open(t, (await startLessons(t, await download.path())).url);
     assert.deepEqual(await stateOf(saved), branch);
     await other.setInputFiles("#file", await download.path());
-    await waitForText(other, "#position", /^Step 1 of 11$/);
+    await waitForText(other, "#position", /^Step 11 of 11$/);
   },
 );
 
@@ -407,7 +413,7 @@ test(
     await page.waitForSelector('[data-role="leader"]');
     await button(page, "Pause").click();
     await until("pause", () => page.url().includes("do="));
-    assert.match(page.url(), /#lesson=free-play&do=play\+\d+$/);
+    assert.match(page.url(), /#v=2&lesson=free-play&do=play\+\d+&sum=/);
     const leader = await page.getAttribute('[data-role="leader"]', "data-node");
     await move(page, leader, "Write");
     assert.match(await page.innerText("#requests"), /write x=1\s+waiting/);
@@ -560,12 +566,8 @@ test(
   { skip },
   async (t) => {
     const page = await open(t, (await startLessons(t)).url);
-    const paste = async (text) => {
-      if (!(await page.isVisible("dialog[open]"))) await button(page, "Open").click();
-      await page.getByLabel("link or script").fill(text);
-      await button(page, "Open this text").click();
-    };
     await paste(
+      page,
       " https://school.invalid/a?script=cluster+X#lesson=two-leaders&do=cut+S1&do=time\nout+S2\n",
     );
     await waitForText(page, "#own", /attempt has 2 actions/);
@@ -574,16 +576,16 @@ test(
       ["See [this](a.html#lesson=election&amp;step=2).", 2],
       ["file:///My Course/\na.html#lesson=election&step=4\n\nRegards, Ann", 4],
     ]) {
-      await paste(text);
+      await paste(page, text);
       await waitForText(page, "#position", new RegExp(`^Step ${step} of 5$`));
     }
-    await paste("#A comment\ncluster A B");
+    await paste(page, "#A comment\ncluster A B");
     await waitForText(page, ".prose", /^A comment/);
-    await paste("https://school.invalid/graftd-lessons.html");
+    await paste(page, "https://school.invalid/graftd-lessons.html");
     await waitForText(page, "dialog[open]", /neither a script nor a link/);
     await page.screenshot({ path: join(ARTIFACTS, "lessons-open.png") });
     assert.deepEqual(await axeViolations(page), []);
-    await paste("javascript:alert(1)#lesson=election&step=2");
+    await paste(page, "javascript:alert(1)#lesson=election&step=2");
     await waitForText(page, "#position", /^Step 2 of 5$/);
   },
 );

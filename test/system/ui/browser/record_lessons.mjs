@@ -5,9 +5,8 @@
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
-import { until } from "./helpers.mjs";
 import { followLink, openFile, openObserved, shownState, shownText } from "./lesson_state.mjs";
-import { button, courseOf, move, startLessons, type } from "./lessons.mjs";
+import { button, copyLink, courseOf, move, startLessons, type } from "./lessons.mjs";
 
 const directory = process.argv[2];
 
@@ -50,22 +49,14 @@ const EXPERIMENTS = {
   ],
 };
 
-async function copyLink(page) {
-  await page.evaluate(() => navigator.clipboard.writeText(""));
-  await page.locator("#link").click();
-  const link = await until("copy", () => page.evaluate(() => navigator.clipboard.readText()));
-  return link.slice(link.indexOf("#"));
-}
-
 test("record the links and the saved files", async (t) => {
   await mkdir(directory);
   const { vizor } = await startLessons(t);
   const page = await openObserved(t, vizor.url);
-  await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
   const expected = { links: {}, files: {} };
 
   async function recordLink() {
-    expected.links[await copyLink(page)] = await shownState(page);
+    expected.links[new URL(await copyLink(page)).hash] = await shownState(page);
   }
 
   async function recordFile(name) {

@@ -9,7 +9,7 @@ import { test } from "node:test";
 import { ARTIFACTS } from "../browser/browser.mjs";
 import { newTab } from "../browser/fixtures.mjs";
 import { waitForText } from "../browser/helpers.mjs";
-import { button, move, open, startLessons, stateOf } from "../browser/lessons.mjs";
+import { button, copyLink, move, open, paste, startLessons, stateOf } from "../browser/lessons.mjs";
 import { percentiles } from "../browser/measure.mjs";
 
 const FILE = await readFile(process.env.GRAFTD_LESSONS);
@@ -44,20 +44,6 @@ async function openAnyway(t, url) {
   return page;
 }
 
-async function paste(page, text) {
-  await button(page, "Open").click();
-  await page.getByLabel("link or script").fill(text);
-  await button(page, "Open this text").click();
-}
-
-async function copyLink(page) {
-  await page.bringToFront();
-  await page.context().grantPermissions(["clipboard-read", "clipboard-write"]);
-  await button(page, "Copy link").click();
-  await waitForText(page, "#link", /Copied/);
-  return page.evaluate(() => navigator.clipboard.readText());
-}
-
 test("links travel between vizor and the file, and name no folder", async (t) => {
   const { vizor, url } = await startLessons(t);
   const served = await open(t, `${vizor.url}#lesson=split-vote&step=3`);
@@ -69,7 +55,8 @@ test("links travel between vizor and the file, and name no folder", async (t) =>
 
   await move(file, "Deliver all");
   const link = await copyLink(file);
-  assert.match(link, /^graftd-lessons\.html#lesson=split-vote&step=3&do=/);
+  assert.match(link, /^graftd-lessons\.html#v=2&lesson=split-vote&step=3&do=/);
+  await waitForText(file, "#notice", /pastes it into “Open”/);
   await paste(served, link);
   await waitForText(served, "#own", /2 actions/);
   assert.deepEqual(await stateOf(served), await stateOf(file));
@@ -79,7 +66,8 @@ test("from a web server, the file is the only request, and its link drops a sign
   const { url, requests } = await startSite(t);
   const page = await open(t, `${url}raft.html?token=secret#lesson=election`);
   await move(page, "Next");
-  assert.equal(await copyLink(page), `${url}raft.html#lesson=election&step=2`);
+  const [link] = (await copyLink(page)).split("&sum=");
+  assert.equal(link, `${url}raft.html#v=2&lesson=election&step=2`);
   assert.deepEqual(requests, ["/raft.html?token=secret"]);
 });
 
@@ -90,13 +78,16 @@ test("a frame with only allow-scripts can type, save and open", async (t) => {
   await frame.getByLabel("command").fill("crash S4");
   await page.keyboard.press("Enter");
   await waitForText(frame, "#own", /1 action/);
+  await button(frame, "My work").click();
+  await waitForText(frame, "dialog[open]", /does not let the page store.*crash S4/s);
+  await page.keyboard.press("Escape");
   await button(frame, "Save").click();
   const script = await frame.getByLabel("text to copy").inputValue();
   assert.match(script, /^Title: .*\n\ncrash S4\n$/s);
   await page.screenshot({ path: join(ARTIFACTS, "lessons-frame.png") });
   await page.keyboard.press("Escape");
   await paste(frame, script);
-  await waitForText(frame, "#position", /^Step 1 of 2$/);
+  await waitForText(frame, "#position", /^Step 2 of 2$/);
 
   await frame.evaluate(() => {
     document.execCommand = () => false;
@@ -105,7 +96,7 @@ test("a frame with only allow-scripts can type, save and open", async (t) => {
   await waitForText(frame, "dialog[open]", /may not use the clipboard/);
   assert.match(
     await frame.getByLabel("text to copy").inputValue(),
-    /graftd-lessons\.html#script=Title/,
+    /graftd-lessons\.html#v=2&script=Title/,
   );
 });
 

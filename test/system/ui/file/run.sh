@@ -15,7 +15,7 @@ if ! command -v geckodriver >/dev/null && command -v micromamba >/dev/null; then
 fi
 
 cd test/system/ui
-for tests in browser/lessons.test.mjs file/*.test.mjs; do
+for tests in browser/lessons*.test.mjs file/*.test.mjs; do
   unshare --map-root-user --net sh -c 'ip link set lo up && exec "$@"' - \
     node --test --test-reporter=spec "$tests" || status=1
 done

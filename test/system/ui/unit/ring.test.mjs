@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { affectsLink, boundariesOf, sidesOf } from "../../../../viz/ui/core/links.js";
 import { along, RingLayout } from "../../../../viz/ui/views/stage/ring_layout.js";
+import { linkLines } from "../../../../viz/ui/views/stage/ring_links.js";
 
 /** Each link is a node and its peer, or only a node for all of its links. */
 const cuts = (...links) => links.map(([node, peer = ""]) => ({ nodes: [node], peer, cut: true }));
@@ -25,6 +26,15 @@ test("a fault of a process, a disk or the clients affects no link, although it h
   for (const kind of ["kill", "pause", "disk-full", "clients"]) {
     assert.equal(affectsLink({ kind, nodes: ["a"], peer: "" }, "a", "b"), false, kind);
   }
+});
+
+test("a cut link has a line unless a partition's line crosses it", () => {
+  const names = [..."abcde"];
+  const faults = cuts("ab", "e");
+  const layout = new RingLayout(names, sidesOf(names, faults), SIZES[1], 1);
+  assert.deepEqual(linkLines({ nodes: {}, faults }, layout), [
+    { style: "cut", from: layout.placeOf("a"), to: layout.placeOf("b") },
+  ]);
 });
 
 test("nodes are on different sides only if no path of links connects them", () => {

@@ -1,7 +1,7 @@
 // The lines between the nodes of the ring: the leader's links, partitions and delays.
 
 import { h } from "../../core/html.js";
-import { affectsLink } from "../../core/links.js";
+import { affectsLink, sidesOf } from "../../core/links.js";
 import { isHalted } from "../../core/roles.js";
 import { sanitize } from "../../core/sanitize.js";
 import { formatDuration } from "../../core/time.js";
@@ -19,7 +19,7 @@ import { along } from "./ring_layout.js";
  * @param {RingLayout} layout
  * @returns {Line[]}
  */
-export function linkLines({ nodes, faults }, { places, partitions }) {
+export function linkLines({ nodes, faults }, { places }) {
   const follows = (/** @type {string} */ name, /** @type {string} */ leader) =>
     nodes[name]?.leader === leader &&
     nodes[leader]?.role === "leader" &&
@@ -27,13 +27,17 @@ export function linkLines({ nodes, faults }, { places, partitions }) {
     !isHalted(nodes[name]) &&
     !isHalted(nodes[leader]);
   const all = [...places];
+  const sides = sidesOf([...places.keys()], faults);
   const labeled = new Set();
   return all.flatMap(([a, from], i) =>
     all.slice(i + 1).flatMap(([b, to]) => {
       const affecting = faults.filter((each) => affectsLink(each, a, b));
       const fault = affecting.find(({ cut }) => cut) ?? affecting[0];
       if (!fault) return follows(a, b) || follows(b, a) ? [{ style: "orbit", from, to }] : [];
-      if (fault.cut) return partitions.length > 0 ? [] : [{ style: "cut", from, to }];
+      if (fault.cut) {
+        const isWithinSide = sides.some((side) => side.includes(a) && side.includes(b));
+        return isWithinSide ? [{ style: "cut", from, to }] : [];
+      }
       const label = fault.delay_us
         ? `${formatDuration(fault.delay_us)} late`
         : sanitize(fault.kind, 12);

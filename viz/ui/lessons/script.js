@@ -1,0 +1,32 @@
+// What the page reads from the text of a lesson by itself. Uses no DOM.
+
+/** @typedef {import("./types.js").Replay} Replay */
+
+/** @param {{text: string}} lesson */
+export function titleOf({ text }) {
+  return /^\s*Title:(.*)$/m.exec(text)?.[1]?.trim() || "Untitled";
+}
+
+/**
+ * Returns "" if the lesson names no chapter.
+ * @param {{text: string}} lesson
+ */
+export function chapterOf({ text }) {
+  return /^\s*Chapter:(.*)$/m.exec(text)?.[1]?.trim() ?? "";
+}
+
+/**
+ * Returns true if a script ends with a student's actions. Save writes each action as a step of one
+ * line without narration, whereas an author explains a step. In an exercise, all steps after the
+ * setup must be such actions, because any others are its author's solution.
+ * @param {{text: string}} lesson
+ * @param {Replay} outline
+ */
+export function endsWithActions({ text }, { steps, exercise }) {
+  const lines = text.split("\n");
+  const areActions = steps.slice(1).map((step, i) => {
+    const own = lines.slice(steps[i]?.last_line, step.last_line);
+    return step.text === "" && own.filter((line) => line.trim() !== "").length === 1;
+  });
+  return areActions.at(-1) === true && (!exercise || areActions.every(Boolean));
+}
