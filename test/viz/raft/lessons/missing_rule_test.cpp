@@ -170,6 +170,12 @@ TEST_CASE("any stale read breaks linearizability at once, unless it is local") {
   CHECK(play(setup + "local_get S1 x;get S2 x").at("is_goal_met") == false);
 }
 
+TEST_CASE("an endless exchange with two leaders is no error") {
+  const boost::json::object result = play(
+      restarted + "deliver S3>S2;deliver S2>S3;stabilize;get S2 x;get S1 x;get S3 x;stabilize");
+  CHECK_FALSE(result.at("messages").as_array().empty());
+}
+
 TEST_CASE("in random play, correct Raft reaches no goal, and no missing rule stops the engine") {
   const std::string setup = "cluster a b c;timeout a;stabilize;put a x=0;stabilize;";
   const auto goals =
