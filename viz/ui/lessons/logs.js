@@ -88,9 +88,9 @@ export function Logs({ replay, moment }) {
 /** @param {Damage} damage */
 function describeLoss({ servers, entries }) {
   const names = entries.map(
-    ({ index, content }) => `${sanitize(content, LABEL_MAX)} (entry ${index})`,
+    ({ index, content }) => `${sanitize(content, LABEL_MAX)} at index ${index}`,
   );
-  const text = `Committed, but lost by the leader ${servers.join()}: ${names.join(", ")}`;
+  const text = `${servers.join()} lacks the committed ${names.join(" and ")}.`;
   return h("p", { id: "loss", class: "level-bad" }, sanitize(text, 120));
 }
 

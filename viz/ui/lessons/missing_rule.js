@@ -12,10 +12,6 @@ export function missingRuleLabel({ title, paper, source, ours }) {
       h("blockquote", {}, `“${paper}”`),
       h("p", {}, `In our words: ${ours}`),
     ]);
-  return h(
-    "button",
-    { id: "missing-rule", title: "show the rule", onClick },
-    icon("warn"),
-    heading,
-  );
+  const contents = [icon("warn"), h("span", {}, heading), h("u", {}, "Read the rule")];
+  return h("button", { id: "missing-rule", onClick }, contents);
 }

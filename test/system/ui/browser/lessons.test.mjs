@@ -101,7 +101,7 @@ test(
         );
       }
       if (rule) {
-        assert.equal(await page.textContent("#missing-rule"), `Raft without ${rule.title}`);
+        assert.equal(await page.textContent("#missing-rule span"), `Raft without ${rule.title}`);
         assert.equal(await page.textContent("#invariants"), exercise.goal[0]);
       }
       if (id !== course.at(-1).id) await button(page, "Next lesson").click();
