@@ -19,7 +19,7 @@ SELECTION = re.compile(r"\bRules\b|\bpaper_rules\b|\bscenarios::Omissions\b|[\w)
 STRING_OR_COMMENT = re.compile(r'"([^"\\]|\\.)*"|//.*')
 
 
-def check(root, path):
+def check(root: pathlib.Path, path: pathlib.Path) -> None:
     name = path.relative_to(root).as_posix()
     if name.startswith(OWNERS):
         return
@@ -29,7 +29,7 @@ def check(root, path):
                 print(f"{name}:{number}: only viz/raft/scenarios may select other rules for Raft")
 
 
-def main():
+def main() -> None:
     root = pathlib.Path(sys.argv[1])
     for folder in FOLDERS:
         for path in sorted((root / folder).rglob("*.[ch]pp")):

@@ -3,6 +3,7 @@
 
 #include <boost/json/serialize.hpp>
 #include <doctest/doctest.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <array>
@@ -185,13 +186,14 @@ TEST_CASE("in random play, correct Raft reaches no goal, and no missing rule sto
     std::mt19937 random(seed);
     const std::string actions = ";" + random_actions(random) + ";# The end has no rounds.";
     CAPTURE(actions);
-    const boost::json::object correct = play(with_goal(goals.at(seed % 3)) + setup + actions);
+    const boost::json::object correct =
+        play(fmt::format("{}{}{}", with_goal(goals.at(seed % 3)), setup, actions));
     REQUIRE(correct.at("is_goal_met") == false);
     REQUIRE_FALSE(correct.contains("broken"));
     for (const scenarios::RuleDescription& rule : scenarios::rule_descriptions()) {
       CAPTURE(rule.name);
       const boost::json::object result =
-          play(setup + "without " + std::string(rule.name) + ";" + actions);
+          play(fmt::format("{}without {};{}", setup, rule.name, actions));
       if (result.contains("damage")) {
         ++damaged;
         CHECK(result.contains("broken"));
