@@ -90,7 +90,7 @@ function describeLoss({ servers, entries }) {
   const names = entries.map(
     ({ index, content }) => `${sanitize(content, LABEL_MAX)} at index ${index}`,
   );
-  const text = `${servers.join()} lacks the committed ${names.join(" and ")}.`;
+  const text = `${servers.join()} was elected without the committed ${names.join(" and ")}.`;
   return h("p", { id: "loss", class: "level-bad" }, sanitize(text, 120));
 }
 
