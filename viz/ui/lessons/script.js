@@ -26,7 +26,9 @@ export function endsWithActions({ text }, { steps, exercise }) {
   const lines = text.split("\n");
   const areActions = steps.slice(1).map((step, i) => {
     const own = lines.slice(steps[i]?.last_line, step.last_line);
-    return step.text === "" && own.filter((line) => line.trim() !== "").length === 1;
+    // An answer with "Cannot:" is no command, so it shares the step of the action after it.
+    const commands = own.filter((line) => !/^\s*(Cannot:|$)/.test(line));
+    return step.text === "" && commands.length <= 1;
   });
   return areActions.at(-1) === true && (!exercise || areActions.every(Boolean));
 }
