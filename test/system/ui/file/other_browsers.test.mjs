@@ -66,6 +66,8 @@ for (const browser of BROWSERS) {
         '//*[@class="predict"]//button[not(@disabled)] | //button[.="Next" and not(@disabled)]',
       );
       await see(`Step ${step} of 5`);
+      // While the rounds play, Next would only skip them.
+      await find('//button[@aria-label="last round" and @disabled]');
     }
     await find('//*[@data-role="leader"]');
     await mkdir(ARTIFACTS, { recursive: true });
