@@ -108,12 +108,16 @@ void DamageFinder::on_response(kv::RequestId request_id, const kv::Response& res
 void DamageFinder::report(const std::vector<std::string>& servers,
                           const Sentence& sentence,
                           boost::json::array entries) {
-  if (history_->cluster->missing_rule()) {
+  if (!history_->cluster->missing_rule()) {
+    return;
+  }
+  // A lost entry stays in the picture when a read misses it.
+  if (!entries.empty() || lost_.empty()) {
     history_->damage = {{"text", viz::string_value(sentence.text({&sentence.name(), 1}))},
                         {"servers", viz::to_json_array(servers, viz::string_value)},
                         {"entries", std::move(entries)}};
-    remarks_.push_back({sentence});
   }
+  remarks_.push_back({sentence});
 }
 
 void DamageFinder::on_idle() {

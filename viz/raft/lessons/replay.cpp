@@ -234,7 +234,6 @@ json::object replay(std::string_view script, const std::function<void(std::size_
       outline.exercise ? scenarios::page_command_usages() : scenarios::basic_command_usages();
   result["commands"] = viz::to_json_array(usages, viz::string_value);
   result["help"] = viz::to_json_array(usages, help_to_json);
-  result["rules"] = viz::to_json_array(scenarios::rule_descriptions(), rule_to_json);
   result["latency_us"] = scenarios::ScenarioCluster::latency.count();
   if (outline.exercise) {
     result["exercise"] = exercise_to_json(*outline.exercise);

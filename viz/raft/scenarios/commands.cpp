@@ -20,9 +20,9 @@ namespace {
 
 // `stabilize` fails after this many messages, so that an endless exchange cannot hang a test.
 constexpr int deliveries_max = 5000;
-// Without a rule, an endless exchange is no error: a follower that two leaders of one term claim
-// asks them in turn for a read index. `stabilize` then returns after this many messages.
-constexpr int deliveries_without_rule_max = 500;
+// Without a durable vote, an endless exchange is no error: a follower that two leaders of one term
+// claim asks them in turn for a read index. `stabilize` then returns after this many messages.
+constexpr int deliveries_without_vote_max = 500;
 constexpr std::size_t servers_max = 9;
 
 // ---- Arguments ----
@@ -384,7 +384,7 @@ void replay(Session& session, Arguments& args) {
 void deliver_until_idle(ScenarioCluster& cluster, const std::vector<NodeId>& ids) {
   const auto is_included = [&](const NodeId& id) { return std::ranges::contains(ids, id); };
   for (int delivered = 0; !cluster.network.in_flight().empty(); ++delivered) {
-    if (cluster.missing_rule() && delivered == deliveries_without_rule_max) {
+    if (cluster.missing_rule() == Rule::durable_vote && delivered == deliveries_without_vote_max) {
       return;
     }
     if (delivered == deliveries_max) {

@@ -15,6 +15,8 @@ const NO_END = "It is unclear where this link ends. Paste only the link, on one 
 
 /** A link of form 2 or later, up to its checksum if it has one. */
 const CHECKED_LINK = /#v=(?:[^#]*?sum=[0-9a-f]{8}|[^#]*)/g;
+/** The lines of a script that are not commands. */
+const PROSE = /^\s*(#\s|Note:|Hint:|Source:).*/gm;
 /** The end of a sentence, which a mail may have added to a link of form 1. */
 const PUNCTUATION = /[.,;:!?]+$/;
 
@@ -98,8 +100,10 @@ function readCheckedFields(fragment) {
 
 /** @param {string} fragment */
 function readPlainFields(fragment) {
-  const endsWithValue = /&do=put\+[^&]*$/.test(fragment);
-  return new URLSearchParams((endsWithValue ? fragment : withoutPunctuation(fragment)).slice(1));
+  // Final punctuation belongs to a value, or to a key that the link has written.
+  const isWritten = fragment.includes(`+${fragment.split("+").at(-1)}%3D`);
+  const isWhole = isWritten || /&do=put\+[^&]*$/.test(fragment);
+  return new URLSearchParams((isWhole ? fragment : withoutPunctuation(fragment)).slice(1));
 }
 
 /** @param {string} text */
@@ -113,11 +117,11 @@ export function withoutPunctuation(text) {
  * @param {string} text
  */
 export function findLink(text) {
-  // The narration of a script may mention a link.
+  // The narration and the values of a script may look like a link.
   const isScript = /^\s*(quiet )?(cluster|members) /m.test(text);
-  const searched = isScript ? text.replace(/^\s*(#\s|Note:|Hint:|Source:).*/gm, "") : text;
+  if (isScript && !/#(v=\d+&|lesson=|script=)/.test(text.replace(PROSE, ""))) return null;
   // A reply quotes each line with ">".
-  const lines = searched.split("\n").map((line) => line.replace(/^[>\s]+/, "").trimEnd());
+  const lines = text.split("\n").map((line) => line.replace(/^[>\s]+/, "").trimEnd());
   const joined = lines.join("").replace(/\s/g, "");
   const checked = joined.match(CHECKED_LINK) ?? [];
   const links = new Set([...checked, ...findPlainLinks(lines.join("\n"))]);
@@ -139,7 +143,7 @@ function findPlainLinks(text) {
     const [first = "", ...rest] = match.split("\n");
     let link = first;
     for (const word of rest) {
-      if (!/[+=&%]/.test(word)) {
+      if (!/[+=&%]/.test(word) && !/([+=&]|%\w?)$/.test(link)) {
         if (/^(\p{Lu}\p{Ll}|--|[^\w.-])/u.test(word)) break;
         // Any other command is refused if it has a wrong ending, but a key may have any ending.
         if (/&do=(put|get|local_get|delete)\+[^&]*$/.test(link)) throw new LinkError(NO_END);

@@ -151,13 +151,18 @@ export class Session {
   get ownAnswer() {
     if (!this.lesson || !this.showsExplanation) return null;
     if (this.#attempt?.isSolved) return this.#attempt.position;
-    return this.solutionOf(this.lesson) ?? this.#attempt?.position ?? null;
+    const attempt = this.#attempt?.position ?? this.#experiments.find(({ step }) => step === 1);
+    return this.solutionOf(this.lesson) ?? attempt ?? null;
   }
 
   /** The student's latest experiment in this lesson, if there is one. */
   get latestExperiment() {
+    return this.#experiments[0];
+  }
+
+  get #experiments() {
     const { id, script } = this.position;
-    return this.progress.experiments.find((each) => each.id === id && each.script === script);
+    return this.progress.experiments.filter((each) => each.id === id && each.script === script);
   }
 
   /** @param {Lesson} lesson */
@@ -193,7 +198,9 @@ export class Session {
   /** Returns the script that leads to the student's work or, if there is none, the whole lesson. */
   savedScript() {
     const { step, commands } = this.ownAnswer ?? this;
-    return this.script(commands.length > 0 ? step : Infinity, commands);
+    // A comment would become narration, which marks a step as an author's.
+    const actions = commands.filter((command) => !command.startsWith("#"));
+    return this.script(actions.length > 0 ? step : Infinity, actions);
   }
 
   /**

@@ -20,7 +20,7 @@ const NO_SCRIPT = "This is neither a script nor a link from Copy link. Paste all
 const MUST_BE_PASTED =
   "This course is on your own computer, so a click on the link will not work elsewhere. " +
   "Its recipient pastes it into “Open” in any copy of the course.";
-const HAS_OWN_ANSWER = "The link has your own answer, and not the explanation.";
+const HAS_OWN_ANSWER = "This hands in your own answer, and not the explanation.";
 
 /** The text in the dialog Open, and why it or the chosen file was refused. */
 const opening = { text: "", problem: "" };
@@ -37,6 +37,10 @@ export function Sharing({ session }) {
     const remarks = [session.ownAnswer && HAS_OWN_ANSWER, isOnThisComputer() && MUST_BE_PASTED];
     setNotice(remarks.filter(Boolean).join(" "));
   };
+  const onSave = () => {
+    setNotice(session.ownAnswer ? HAS_OWN_ANSWER : "");
+    save(session);
+  };
   const disabled = !session.lesson;
   const onFailure = () =>
     showText("This page may not use the clipboard. Copy the link from here.", link());
@@ -52,7 +56,7 @@ export function Sharing({ session }) {
       onCopied,
       onFailure,
     }),
-    h("button", { id: "save", disabled, onClick: () => save(session) }, "Save"),
+    h("button", { id: "save", disabled, onClick: onSave }, "Save"),
     h("button", { id: "open", onClick: () => askForScript(session) }, "Open"),
     h("input", { id: "file", type: "file", hidden: true, onChange }),
     h("p", { id: "notice", role: "status" }, notice),

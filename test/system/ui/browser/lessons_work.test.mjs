@@ -78,6 +78,16 @@ test("a stored place that does not open gives way to the first lesson", { skip }
   assert.equal(await next.getByLabel("speed").inputValue(), "1");
 });
 
+test("a failed attempt is handed in after a reload, without its comments", { skip }, async (t) => {
+  const page = await openAt(t, "#lesson=two-leaders");
+  for (const command of ["timeout S2", "# my idea", "timeout S1"]) await type(page, command);
+  await move(page, "Solution");
+  await page.reload();
+  await waitForText(page, ".goal", /author’s answer/);
+  assert.match(await readFile(await save(page), "utf8"), /timeout S2\n\ntimeout S1\n$/);
+  await waitForText(page, "#notice", /your own answer/);
+});
+
 test("the explanation hands in the student's own solution", { skip }, async (t) => {
   const page = await openAt(t, "#lesson=two-leaders");
   await solve(page);

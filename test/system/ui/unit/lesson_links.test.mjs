@@ -58,6 +58,20 @@ test("a text is refused if its link is in doubt, and a script is no link", () =>
   assert.deepEqual(read("#lesson=stale-read&do=put+S1+x%3DHi."), at("put S1 x=Hi."));
 });
 
+test("a link of 0.3.0 keeps a key's period, and is joined where it cannot end", () => {
+  assert.deepEqual(
+    read("#lesson=stale-read&do=put+S1+a.%3D1&do=get+S1+a."),
+    at("put S1 a.=1", "get S1 a."),
+  );
+  assert.deepEqual(read("#lesson=stale-read&do=local_get+S3+\nx"), at("local_get S3 x"));
+  assert.deepEqual(read("#lesson=stale-read&do=Cannot%3A+in+\nRaft"), at("Cannot: in Raft"));
+});
+
+test("a script may contain the parts of a link", () => {
+  assert.equal(findLink("cluster A\nput A u=a&sum=3"), null);
+  assert.equal(findLink("#v=1 of my lesson\ncluster A"), null);
+});
+
 function progressIn(items) {
   const storage = { getItem: (key) => items[key], setItem: (key, value) => (items[key] = value) };
   return new Progress(() => storage);

@@ -89,6 +89,12 @@ TEST_CASE("without names one known rule of an existing cluster, until the next c
   CHECK_FALSE(play("cluster a;without last-term;cluster a").contains("missing_rule"));
 }
 
+TEST_CASE("a lost entry stays in the picture when a read misses it") {
+  const boost::json::object result =
+      play(lagging + "without election-restriction;timeout S3;stabilize;get S3 x;stabilize");
+  CHECK(result.at("damage").at("entries").as_array().size() == 1);
+}
+
 TEST_CASE("an error names its own line, and no page of the documentation") {
   CHECK(error_of("cluster a;;Predict: Why?;right: A;crash a").starts_with("4: a heading"));
   CHECK(error_of(with_goal("Luck") + "cluster a").starts_with("1: there is no invariant"));
