@@ -91,8 +91,13 @@ export class Progress {
     return readStoredLink(this.#read(`solution/${lessonKeyOf(lesson)}`));
   }
 
-  /** @param {Position} position */
+  /**
+   * The solution that this one replaces becomes an experiment.
+   * @param {Position} position
+   */
   keepSolution(position) {
+    const earlier = this.solutionOf(position);
+    if (earlier) this.keepExperiment(earlier);
     this.#write(`solution/${lessonKeyOf(position)}`, writeLink(position));
   }
 
@@ -113,9 +118,15 @@ export class Progress {
   keepExperiment(position) {
     const { experiments } = this;
     const latest = experiments.find((each) => continues(each, position)) ?? position;
-    const links = [latest, ...experiments.filter((each) => !continues(latest, each))]
-      .slice(0, EXPERIMENTS_MAX)
-      .map(writeLink);
+    const all = [latest, ...experiments.filter((each) => !continues(latest, each))];
+    if (all.length > EXPERIMENTS_MAX) {
+      // Many tries in one lesson must not push out the only attempt at another.
+      const [most = []] = [...Map.groupBy(all, lessonKeyOf).values()].sort(
+        (a, b) => b.length - a.length,
+      );
+      all.splice(most.length > 1 ? all.findLastIndex((each) => most.includes(each)) : -1, 1);
+    }
+    const links = all.map(writeLink);
     while (links.length > 1 && links.join().length > EXPERIMENTS_CHARACTERS_MAX) links.pop();
     this.#write("experiments", links.join("\n"));
   }

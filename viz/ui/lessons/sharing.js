@@ -21,6 +21,8 @@ const MUST_BE_PASTED =
   "This course is on your own computer, so a click on the link will not work elsewhere. " +
   "Its recipient pastes it into “Open” in any copy of the course.";
 const HAS_OWN_ANSWER = "This hands in your own answer, and not the explanation.";
+const LACKS_SOLUTION =
+  "This has only the exercise. To hand in your solution, first press “Restore your solution”.";
 
 /** The text in the dialog Open, and why it or the chosen file was refused. */
 const opening = { text: "", problem: "" };
@@ -34,11 +36,11 @@ export function Sharing({ session }) {
   }, [notice]);
   const link = () => addressOfPage() + writeLink(session.ownAnswer ?? session.position);
   const onCopied = () => {
-    const remarks = [session.ownAnswer && HAS_OWN_ANSWER, isOnThisComputer() && MUST_BE_PASTED];
+    const remarks = [answerRemark(session), isOnThisComputer() && MUST_BE_PASTED];
     setNotice(remarks.filter(Boolean).join(" "));
   };
   const onSave = () => {
-    setNotice(session.ownAnswer ? HAS_OWN_ANSWER : "");
+    setNotice(answerRemark(session));
     save(session);
   };
   const disabled = !session.lesson;
@@ -61,6 +63,18 @@ export function Sharing({ session }) {
     h("input", { id: "file", type: "file", hidden: true, onChange }),
     h("p", { id: "notice", role: "status" }, notice),
   ];
+}
+
+/**
+ * Returns what the student must know about a link or a file of the present position, or "".
+ * @param {Session} session
+ */
+function answerRemark(session) {
+  const { lesson, step, commands, ownAnswer } = session;
+  if (ownAnswer) return HAS_OWN_ANSWER;
+  return lesson && step === 1 && commands.length === 0 && session.solutionOf(lesson)
+    ? LACKS_SOLUTION
+    : "";
 }
 
 /** @param {Session} session */

@@ -61,6 +61,8 @@ test("a new tab has the place, the speed, the tick and the solution", { skip }, 
   await paste(page, "#lesson=two-leaders&do=cut+S1&do=timeout+S3&do=stabilize");
   await waitForText(page, ".goal", /It has happened/);
   await move(page, "Start over");
+  await copyLink(page);
+  await waitForText(page, "#notice", /first press “Restore your solution”/);
   await move(page, "Restore your solution");
   assert.match(page.url(), /timeout\+S2/);
 });

@@ -105,6 +105,14 @@ test("garbage in the storage counts as nothing, and without storage the page rem
   }
 });
 
+test("neither a new solution nor tries in another lesson discard a solution", () => {
+  const progress = progressIn({});
+  progress.keepSolution(SOLVED);
+  progress.keepSolution(at("b"));
+  for (let i = 0; i < 60; i += 1) progress.keepExperiment({ ...at(`play ${i}`), id: "write" });
+  assert.deepEqual(progress.experiments.at(-1), SOLVED);
+});
+
 test("each branch of an experiment is kept at its full length, also from another tab", () => {
   const items = {};
   const [one, other] = [progressIn(items), progressIn(items)];
