@@ -13,10 +13,10 @@ TEST_CASE("requests are traced only at the full level, with truncated values") {
   event::Context ctx{start_time, events};
   const PendingRequest request{.request = kv::PutRequest{{{"k", std::string(1000, 'v')}}}};
   event::Recorder core({"n0"}, {1}, event::TraceLevel::core);
-  RequestTracer(core).trace_request(ctx, request);
+  RequestTracer(core).trace_request(ctx, request, {});
   CHECK(events.empty());
   event::Recorder full({"n0"}, {1}, event::TraceLevel::full);
-  RequestTracer(full).trace_request(ctx, request);
+  RequestTracer(full).trace_request(ctx, request, {});
   CHECK(std::get<event::ClientRequest>(events.at(0).body).value.size() == 128);
   CHECK(std::get<event::ClientRequest>(events.at(0).body).value_bytes == 1000);
 }

@@ -88,7 +88,7 @@ TEST_CASE("a delayed voter is not blamed if the others are down") {
   cluster.at(13'100).send_report("node0");
   const Health now = cluster.log.timeline(cluster.us(13'100)).now;
   CHECK(to_text(now.title.at(0)) == "Writes are unavailable.");
-  CHECK(to_text(now.facts).contains("quorum"));
+  CHECK(to_text(now.title.at(1)).contains("quorum"));
 }
 
 TEST_CASE("an outage lists the faults of its beginning, except those toward clients") {
