@@ -110,6 +110,7 @@ class Journal {
   // oldest keyframe if all are later. Returns null if there are none. All events after the result
   // are still in the journal. The pointer is valid until the next append().
   const Keyframe* find_keyframe(std::uint64_t number) const;
+
   const std::deque<Keyframe>& keyframes() const { return keyframes_; }
 
   // Returns the number of events of each type among the event numbers [from, to). Evicted events

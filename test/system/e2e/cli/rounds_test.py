@@ -54,7 +54,8 @@ def test_a_round_fails_the_bug_and_passes_its_cure(demo, name, part, hit):
 
 def test_the_stale_round_shows_the_read_that_missed_a_write(demo):
     # Even without the delay, a follower can be behind for a moment, so the bug waits for the round.
-    program = f'graftd chaos status | grep -q delay && twin=$0; exec {sys.executable} {PROGRAM} confirm ${{twin:-fixed}}'
+    program = ("graftd chaos status | grep -q delay && twin=$0; "
+               f"exec {sys.executable} {PROGRAM} confirm ${{twin:-fixed}}")
     code, _, messages = demo("-faults=stale", "--", "sh", "-c", program, "buggy")
     assert code == 1 and re.search(r'node1  a serializable read of "seat/\d" saw revision', messages), messages
     code, _, messages = demo("-faults=stale", "--", "sh", "-c", program, "fixed")

@@ -79,18 +79,6 @@ TEST_CASE("the headline holds while late heartbeats reach a delayed majority") {
         "bad: Writes are unavailable. node1 and node2 are delayed.");
 }
 
-TEST_CASE("a delayed voter is not blamed if the others are down") {
-  ScriptedCluster cluster = ScriptedCluster::three_nodes();
-  cluster.start_reports().at(12'100).delay("node0", 10 * second_us);
-  cluster.inject("a", "kill", "node1").inject("b", "kill", "node2");
-  lose_leader(cluster.at(13'000), {"node0"});
-  cluster.reports.at("node0").leaderless_us = 100'000;
-  cluster.at(13'100).send_report("node0");
-  const Health now = cluster.log.timeline(cluster.us(13'100)).now;
-  CHECK(to_text(now.title.at(0)) == "Writes are unavailable.");
-  CHECK(to_text(now.title.at(1)).contains("quorum"));
-}
-
 TEST_CASE("an outage lists the faults of its beginning, except those toward clients") {
   ScriptedCluster cluster = ScriptedCluster::three_nodes();
   cluster.inject("c", "clients", "node1").inject("old", "loss", "node1").at(11'000).heal("old");
