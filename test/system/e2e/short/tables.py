@@ -94,7 +94,8 @@ SUBCOMMANDS = {
     "chaos damage": "a_member_that_keeps_failing_stays_out_until_its_restart",
     "vizor serve": "a_killed_vizor_reloads_its_event_log",
     "vizor replay": "vizor_replays_the_events_of_a_node",
-    "vizor lessons": "every_lesson_replays_without_breaking_an_invariant",
+    "vizor lessons": "only_a_lesson_without_a_rule_breaks_an_invariant",
+    "chaos clients": "a_late_write_overwrites_a_later_one",
 }
 
 # By their numbers in docs/reference/guarantees.md.
