@@ -144,15 +144,19 @@ export class FakeVizor {
       return send(200, "application/json", JSON.stringify(this.timeline));
     }
     if (url.pathname === "/api/search") {
-      const { q, before } = Object.fromEntries(url.searchParams);
-      const linked =
-        q?.startsWith('"seq":') &&
-        this.events.findLast((event) => event.n < Number(before) && q === `"seq":${event.seq},`);
-      return send(
-        200,
-        "application/json",
-        JSON.stringify({ numbers: linked ? [linked.n] : [], next: 0, first: 0, end: 0 }),
-      );
+      const { q, before, from = 0, n = 1000, type } = Object.fromEntries(url.searchParams);
+      const end = this.events.length;
+      const range = before
+        ? this.events.slice(0, Number(before)).reverse()
+        : this.events.slice(Number(from));
+      const numbers = range
+        .filter((event) => !type || event.type === type)
+        .filter((event) => JSON.stringify(event).toLowerCase().includes(q.toLowerCase()))
+        .map((event) => event.n)
+        .slice(0, Number(n));
+      let next = before ? 0 : end;
+      if (numbers.length === Number(n)) next = numbers.at(-1) + (before ? 0 : 1);
+      return send(200, "application/json", JSON.stringify({ numbers, next, first: 0, end }));
     }
     // Only the home view requests 12 bins. Tests that seek to unloaded events need a real vizor.
     if (url.pathname === "/api/histogram" && url.searchParams.get("bins") === "12") {

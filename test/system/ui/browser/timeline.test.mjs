@@ -248,7 +248,7 @@ test("a link in a step opens its evidence event, and Health then shows that step
         "go to the event",
         async () =>
           (await page.locator("#scrub-text").count()) > 0 &&
-          (await page.textContent("#scrub-text")).startsWith(`event ${evidence.n + 1} `),
+          (await page.textContent("#scrub-text")).startsWith(`event ${evidence.n} `),
       );
       await waitForText(page, "#headline", /^No failure is known\. node0 is the leader\./);
       assert.equal(await page.getAttribute("body", "data-view"), "events");

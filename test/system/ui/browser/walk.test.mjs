@@ -8,6 +8,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { test } from "node:test";
 import { VIEWS } from "../../../../viz/ui/core/page.js";
+import { Timeline } from "../../../../viz/ui/core/timeline.js";
 import { ARTIFACTS } from "./browser.mjs";
 import { startDemo, waitUntilHealthy } from "./demo.mjs";
 import { newTab } from "./fixtures.mjs";
@@ -114,7 +115,7 @@ async function readPage() {
 }
 
 // Throws unless the page agrees with its URL, with itself and with vizor's verdicts.
-function assertAgreement(shown, moments) {
+function assertAgreement(shown, timeline) {
   const link = new URLSearchParams(shown.hash.slice(1));
   const linkedAt = Number(link.get("t"));
   assert.equal(shown.view, link.get("view"), "the view is that of the URL");
@@ -123,7 +124,7 @@ function assertAgreement(shown, moments) {
   if (["keys", "clients", "space", "leases"].includes(shown.view)) return;
   if (!shown.isPlaying) assert.equal(shown.at, linkedAt, "the time bar is at the URL's moment");
   assert.equal(shown.saysLive, shown.at === 0, "only the present is live");
-  const verdict = moments.findLast(({ at }) => at <= (shown.at || Infinity));
+  const verdict = timeline.momentAt(shown.at || Infinity);
   if (shown.at > 0) {
     const title = verdict?.title.join(" ") ?? "vizor has no verdict for this time.";
     assert.equal(shown.headline, title, "the headline is the verdict of that moment");
@@ -149,9 +150,10 @@ async function waitForAgreement(page, url) {
   let failure = "";
   const agrees = async () => {
     const shown = await page.evaluate(readPage);
-    const { moments = [] } = await (await fetch(`${url}api/story`)).json();
+    const timeline = new Timeline();
+    timeline.replace(await (await fetch(`${url}api/story`)).json());
     try {
-      assertAgreement(shown, moments);
+      assertAgreement(shown, timeline);
       return true;
     } catch (error) {
       failure = `${error.message}\nThe page shows ${JSON.stringify(shown)}`;

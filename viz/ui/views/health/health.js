@@ -97,7 +97,7 @@ function moveStep(direction) {
   const incident = shownIncident();
   const step =
     direction > 0
-      ? incident?.steps.find(({ at }) => at > (page.at || Infinity))
+      ? incident?.steps.find(({ at }) => at > page.at)
       : incident?.steps.findLast(({ at }) => at < (page.at || Infinity));
   if (incident && step) page.go(moveTo(timeline, incident, step.at));
   return Boolean(step);
