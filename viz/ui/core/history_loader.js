@@ -9,8 +9,10 @@ import { FETCH_MAX, fetchEvents, fetchKeyframes } from "./source.js";
 
 /** The number of events to load initially, if vizor has that many. */
 const FIRST_LOAD = 2000;
-/** The events to fetch on each side of a position in the past. One of them has a keyframe. */
-const CONTEXT_EVENTS = 1024;
+/** The number of events to fetch on each side of a position in the past. */
+const CONTEXT_EVENTS = 1000;
+/** vizor saves the cluster state before each event whose ordinal is a multiple of this. */
+const KEYFRAME_EVERY = 1024;
 /** After a failed request, automatic loading waits this long. */
 const LOAD_RETRY_MS = 3000;
 
@@ -151,7 +153,10 @@ export class HistoryLoader {
   async #load(from, to) {
     while (this.#request) await this.#request;
     if (from >= to) return;
-    this.#request = this.#fetch(from, to).finally(() => {
+    // The cluster is known only at the events that follow a keyframe without a gap.
+    const keyframe = Math.max(from - (from % KEYFRAME_EVERY), this.store.serverFirst);
+    const start = to - keyframe <= FETCH_MAX ? Math.min(keyframe, from) : from;
+    this.#request = this.#fetch(start, to).finally(() => {
       this.#request = null;
       page.changed(true);
     });

@@ -20,7 +20,7 @@ test("the table can reach the first event of a long event log", async () => {
       const count = String(vizor.events.length).slice(-3);
       await waitForText(page, "#events-summary", new RegExp(`of .*${count}`));
     },
-    { writes: 150 },
+    { writes: 200 },
   );
 });
 
@@ -40,7 +40,7 @@ test("scrolling up fetches earlier events in small batches, each batch once", as
         return shown[0] === 0;
       });
       const { fetched, events } = vizor;
-      assert.ok(fetched.length > 2 && fetched.every(([, count]) => count <= 1000));
+      assert.ok(fetched.length > 2 && fetched.every(([, count]) => count <= 1024));
       fetched.slice(1).forEach(([from, count], at) => assert.equal(from + count, fetched[at][0]));
       assert.equal(fetched.at(-1)[0], 0);
       const count = events.length.toLocaleString("en");
