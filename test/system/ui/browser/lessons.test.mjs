@@ -52,6 +52,10 @@ function legibilityProblems() {
 }
 
 async function assertLegible(page, place) {
+  // The ring follows a change of its box two frames later (useSize).
+  await page.evaluate(async () => {
+    for (let i = 0; i < 3; i += 1) await new Promise(requestAnimationFrame);
+  });
   assert.deepEqual(
     [...(await page.evaluate(layoutProblems)), ...(await page.evaluate(legibilityProblems))],
     [],
