@@ -49,11 +49,10 @@ async function startEngines(t) {
 }
 
 test("the file has vizor's course, and every step of it has the same output", async (t) => {
-  const { vizor, page, compare } = await startEngines(t);
-  assert.deepEqual(
-    JSON.parse(await page.textContent("#payload")).course,
-    (await vizor.getJson("api/lessons")).course,
-  );
+  const { vizor, compare } = await startEngines(t);
+  const html = await readFile(process.env.GRAFTD_LESSONS, "utf8");
+  const [, payload] = /<script[^>]* id="payload"[^>]*>([^]*?)<\/script>/.exec(html);
+  assert.deepEqual(JSON.parse(payload).course, (await vizor.getJson("api/lessons")).course);
   let count = 0;
   for (const { id, text, steps } of await courseOf(vizor)) {
     // Only the last step of a script has rounds.
