@@ -1,4 +1,4 @@
-// What the page reads from the text of a lesson by itself. Uses no DOM.
+// Reads a lesson's title and chapter, and recognizes a saved attempt. Uses no DOM.
 
 /** @typedef {import("./types.js").Replay} Replay */
 

@@ -1,4 +1,4 @@
-// What the keys (core/shortcuts.js) and the frame's buttons do.
+// The actions of the keys (core/shortcuts.js) and of the frame's buttons.
 
 import { idOf } from "../../core/causes.js";
 import { closeDialog, isDialogOpen } from "../../core/dialogs.js";

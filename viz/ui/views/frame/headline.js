@@ -96,7 +96,7 @@ function latestSteps({ steps, explanation, title }, at) {
 function latestIncident({ level, facts }) {
   const at = shownAt() || Infinity;
   const current = timeline.incidentAt(at);
-  // What began during a long incident is newer than that incident's steps.
+  // An incident that began during a long one is newer than the steps of the long one.
   const [incident] = [current, timeline.incidentBefore(at)]
     .filter((each) => each !== undefined)
     .filter(({ kind = "" }) => !FORMATION.includes(kind))
