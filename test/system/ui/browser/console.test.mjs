@@ -12,7 +12,7 @@ import { VIEWS } from "../../../../viz/ui/core/page.js";
 import { recordedText } from "../recorded.mjs";
 import { axeViolations } from "./axe.mjs";
 import { ARTIFACTS } from "./browser.mjs";
-import { go, openPage, press, see, storeRequest } from "./console_driver.mjs";
+import { answer, go, openPage, press, see, storeRequest } from "./console_driver.mjs";
 import { ADMIN, API_SERVER, EtcdCluster, kubernetesObject } from "./etcd_cluster.mjs";
 import { newTab } from "./fixtures.mjs";
 import { showView, until } from "./helpers.mjs";
@@ -132,9 +132,9 @@ test(
     await page.click(".details-pane td a >> text=settings");
     await see(page, /Deleted at .* by cleanup-job at 127.0.0.1[^]*ConfigMap shop\/settings \(v1\)/);
     await press(page, "Restore");
-    await press(page, "Revert 1 key");
+    await answer(page, "Revert 1 key");
     await see(page, /Reverted 1 of 1/, "dialog.console");
-    await press(page, "Close");
+    await answer(page, "Close");
     await see(page, new RegExp(`Edit[^]*created\\s.*\\s${ADMIN} at`));
     assert.match(
       (await cluster.send("GET", "/v1/kv//registry/configmaps/shop/settings")).text,
@@ -168,7 +168,8 @@ test(
     await see(page, /busy with large requests/, "#story", 60_000);
     assert.doesNotMatch(await page.innerText("#story"), /inventory|registry/);
     await cluster.send("PUT", "/v1/kv/jobs/owner?lease=7", "x", { as: "cleanup-job" });
-    await page.click('[data-cause="expensive-client"] a');
+    // On a busy machine, other findings take the places of the expanded ones.
+    await page.dispatchEvent('[data-cause="expensive-client"] a', "click");
     await see(page, /cleanup-job at 127.0.0.1\s+not_found[^]*PUT \/v1\/kv\/jobs\/owner/);
     await see(
       page,
@@ -296,7 +297,7 @@ test(
     await see(page, /Text.*\s+<img src=x onerror=alert\(1\)>/);
     await press(page, "Edit");
     await page.locator("dialog").getByLabel("Value").fill("edited");
-    await press(page, "Save");
+    await answer(page, "Save");
     await see(page, /Text.*\s+edited/);
     for (const hash of ["keys&key=payroll/ada", "keys&prefix=pay", "clients", "space", "leases"]) {
       await go(page, `view=${hash}`);
@@ -306,7 +307,7 @@ test(
     await go(page, "view=keys");
     await press(page, "New key");
     await page.locator("dialog").getByLabel("Key", { exact: true }).fill("payroll/eve");
-    await press(page, "Create");
+    await answer(page, "Create");
     await see(page, /do not have the permission/, "dialog.console");
     for (const path of ["events?n=5000", "story", "members", "status"]) {
       assert.doesNotMatch(await (await fetch(`${vizor.url}api/${path}`)).text(), /payroll/, path);
@@ -393,16 +394,16 @@ test(
     await press(page, "Edit");
     await page.locator("dialog").getByLabel("Value").fill("mine");
     await cluster.put("app/000", "theirs");
-    await press(page, "Save");
+    await answer(page, "Save");
     await see(page, /has changed since you opened it/, "dialog.console");
     assert.equal(await value("app/000"), "theirs");
-    await press(page, "Close");
+    await answer(page, "Close");
     await see(page, /theirs/);
     await press(page, "Show more");
     await page.click(".tree a >> text=xff");
     await see(page, /Binary.*\s+00 ff/);
     await press(page, "Delete");
-    await press(page, "Delete");
+    await answer(page, "Delete");
     await see(page, /Deleted at/);
 
     await cluster.send("DELETE", "/v1/kv?prefix=app/");
@@ -410,17 +411,17 @@ test(
     await go(page, "view=keys&prefix=app/");
     await press(page, "Revert…");
     await page.getByLabel("Back to a revision").fill("3");
-    await press(page, "Preview");
+    await answer(page, "Preview");
     await see(page, /251 to restore, 0 to change, 1 to delete/, "dialog.console");
     await page.screenshot({ path: join(ARTIFACTS, "cluster-revert.png") });
     await cluster.put("app/007", "concurrent");
-    await press(page, "Revert 252 keys");
+    await answer(page, "Revert 252 keys");
     await see(page, /Reverted 251 of 252 keys[^]*app\/007: it has changed/, "dialog.console");
     assert.deepEqual(
       [await value("app/007"), await value("app/249"), await value("app/%FF")],
       ["concurrent", "old", "\0\xff"],
     );
-    await press(page, "Close");
+    await answer(page, "Close");
 
     await cluster.put("jobs/released?lease=9007199254740993", "old");
     const { revision } = JSON.parse((await cluster.send("GET", "/v1/kv?prefix=jobs/")).text);
@@ -435,38 +436,38 @@ test(
     await see(page, /All keysjobs/);
     await press(page, "Revert…");
     await page.getByLabel("Back to a revision").fill(String(revision));
-    await press(page, "Preview");
+    await answer(page, "Preview");
     await see(
       page,
       /1 to delete, 2 to skip[^]*acquired: it has a lease[^]*released: it had a lease/,
       "dialog.console",
     );
     await page.screenshot({ path: join(ARTIFACTS, "cluster-revert-leases.png") });
-    await press(page, "Revert 1 key");
+    await answer(page, "Revert 1 key");
     await see(page, /Reverted 1 of 1/, "dialog.console");
     assert.deepEqual(await jobs(), ["jobs/acquired"]);
     await page.getByLabel("Also revert keys with a lease").check();
-    await press(page, "Preview");
-    await press(page, "Revert 2 keys");
+    await answer(page, "Preview");
+    await answer(page, "Revert 2 keys");
     await see(page, /Reverted 2 of 2/, "dialog.console");
     assert.deepEqual(await jobs(), ["jobs/released"]);
-    await press(page, "Close");
+    await answer(page, "Close");
 
     await go(page, "view=keys&key=held/20000000000001");
     await see(page, /Lease 0020000000000001 · expires[^]*"n": 9007199254740993/);
     await press(page, "Edit");
-    await press(page, "Save");
+    await answer(page, "Save");
     await see(page, /Lease 0020000000000001[^]*changed/);
     await go(page, "view=leases");
     await see(page, /held\s+holder/);
     await press(page, "Revoke");
-    await press(page, "Revoke");
+    await answer(page, "Revoke");
     await see(page, /There are no leases/);
 
     await go(page, "view=health");
     await press(page, "Transfer leadership");
     const chosen = await page.getByLabel("New leader").inputValue();
-    await press(page, "Transfer");
+    await answer(page, "Transfer");
     await until("change the leader", async () => (await cluster.leader())?.name === chosen);
     await until(
       "close the dialog",
@@ -532,14 +533,14 @@ test(
       (await shell(`${await page.innerText("dialog.console pre")} -yes`)).stdout,
       /Reverted 42 of 42/,
     );
-    await press(page, "Close");
+    await answer(page, "Close");
 
     await cluster.put("later", "");
     await archived("later");
     await go(page, "view=keys&prefix=a%00b");
     await press(page, "Revert…");
     await see(page, /cannot contain the NUL byte/, "dialog.console");
-    await press(page, "Close");
+    await answer(page, "Close");
     await go(page, "view=keys");
     await press(page, "Refresh");
     await see(page, /later/, ".tree");
@@ -580,22 +581,22 @@ test(
     await press(page, "Restore this version");
     await see(page, /WARNING: Overwriting[^]*Revert 1 key/, "dialog.console");
     await page.getByLabel("Back to a revision").fill("1");
-    await press(page, "Preview");
+    await answer(page, "Preview");
     await see(page, /0 to delete, 1 to skip/, "dialog.console");
-    await press(page, "Close");
+    await answer(page, "Close");
 
     await go(page, "view=keys&prefix=/registry/");
     await press(page, "Before 3");
     await see(page, /0 to change, 0 to delete, 2 to skip[^]*objects stay/, "dialog.console");
     await page.getByLabel(/finalizers, and volumes can be lost \(-destructive/).check();
-    await press(page, "Preview");
+    await answer(page, "Preview");
     await see(page, /WARNING: Deleting.*finalizers/, "dialog .level-bad >> nth=0");
     await page.screenshot({ path: join(ARTIFACTS, "cluster-revert-destructive.png") });
     assert.deepEqual(await axeViolations(page), []);
-    await press(page, "Revert 2 keys");
+    await answer(page, "Revert 2 keys");
     await see(page, /Reverted 2 of 2/, "dialog.console");
     assert.equal((await cluster.send("GET", `/v1/kv/${claim}`)).status, 404);
-    await press(page, "Close");
+    await answer(page, "Close");
     await press(page, "Revert…");
     assert.equal(await page.getByLabel("-destructive").isChecked(), false);
   },

@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
-import { go, openPage, press, see, storeRequest } from "./console_driver.mjs";
+import { answer, go, openPage, press, see, storeRequest } from "./console_driver.mjs";
 import { EtcdCluster } from "./etcd_cluster.mjs";
 import { until } from "./helpers.mjs";
 import { SKIP_IF_NOT_BUILT as skip } from "./vizor.mjs";
@@ -59,7 +59,7 @@ test("any value can be read in full, compared, downloaded and edited", { skip },
   const editor = page.locator(DIALOG).getByLabel(/^Value(?!, in hex)/);
   assert.equal(await editor.inputValue(), "[db]\nhost=21\n");
   await editor.fill("[db]\nhost=b\nport=1\n");
-  await press(page, "Save");
+  await answer(page, "Save");
   await see(page, /port=1/);
   assert.equal((await get("ini")).text, "[db]\r\nhost=b\r\nport=1\r\n");
 });
@@ -69,7 +69,7 @@ test("any key is stored as typed, opens, and is found after a compaction", { ski
   const typed = String.raw`win/C:\xampp\x64\app`;
   await press(page, "New key");
   await page.locator(DIALOG).getByLabel("Key", { exact: true }).fill(typed);
-  await press(page, "Create");
+  await answer(page, "Create");
   await see(page, /Versions/);
   assert.equal((await get(typed)).status, 200);
 
@@ -88,9 +88,9 @@ test("any key is stored as typed, opens, and is found after a compaction", { ski
   await see(page, /Existing keys[^]*xampp[^]*Recent changes/, ".details-pane");
   await press(page, "Revert…");
   await page.getByLabel("Back to a revision").fill("2");
-  await press(page, "Preview");
+  await answer(page, "Preview");
   await see(page, /no longer reaches that far back\.\s+the revision has been compacted/, DIALOG);
-  await press(page, "Close");
+  await answer(page, "Close");
 
   await go(page, "view=keys&prefix=app/");
   await press(page, "Refresh");
@@ -103,7 +103,7 @@ test("any key is stored as typed, opens, and is found after a compaction", { ski
   const before = await scrollTop();
   await press(page, "Edit");
   await page.locator(DIALOG).getByLabel("Value").fill("x".repeat(5000));
-  await press(page, "Save");
+  await answer(page, "Save");
   await see(page, /1450\s+\S+\sKiB/, ".tree");
   assert.equal(await scrollTop(), before);
 });

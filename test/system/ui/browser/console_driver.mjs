@@ -27,7 +27,13 @@ export async function see(page, pattern, selector = "#console", timeoutMs = 20_0
   );
 }
 
-export const press = (page, name) => page.getByRole("button", { name, exact: true }).last().click();
+const button = (scope, name) => scope.getByRole("button", { name, exact: true });
+
+// The page draws a dialog some time after the click that opens it. A test therefore says where a
+// button is, because the view behind the dialog may have one of the same name.
+export const press = (page, name) =>
+  button(page, name).and(page.locator(":not(dialog *)")).last().click();
+export const answer = (page, name) => button(page.locator("dialog"), name).click();
 export const go = (page, hash) => page.evaluate((to) => (location.hash = to), hash);
 
 export async function storeRequest(url, request, headers = {}) {

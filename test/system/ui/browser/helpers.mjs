@@ -140,7 +140,7 @@ export async function setFilter(page, text) {
   // Typing never shows heartbeats, so hide them and then press their button.
   await page.fill("#filter", text.includes("-hb") ? text : `-hb ${text}`);
   if (!text.includes("-hb")) await page.dispatchEvent("#heartbeats", "click");
-  await page.waitForTimeout(60);
+  await rowsOf(page); // Input is drawn in the next frame.
 }
 
 // Opens the details of event `n` and returns their text.
