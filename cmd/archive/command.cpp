@@ -7,6 +7,7 @@
 #include "cmd/cli/terminal/output.hpp"
 #include "cmd/cli/terminal/progress.hpp"
 #include "cmd/subcommands.hpp"
+#include "core/text/byte_size.hpp"
 #include "core/time/duration.hpp"
 #include "core/time/time_format.hpp"
 #include "net/encoding/json_text.hpp"
@@ -293,7 +294,7 @@ int status(const StatusFlags& flags, const cli::Invocation& invocation) {
                       health.warnings,
                       fmt::format("The archive is current: it ends {} ago, and has {}.\n",
                                   describe_duration(health.lag),
-                                  cli::format_bytes(bytes)));
+                                  format_bytes(bytes)));
 }
 
 int verify(bool is_json, const cli::Invocation& invocation) {

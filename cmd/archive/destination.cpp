@@ -1,7 +1,7 @@
 #include "cmd/archive/destination.hpp"
 
 #include "cmd/cli/logging/log.hpp"
-#include "cmd/cli/parsing/flag_values.hpp"
+#include "core/text/byte_size.hpp"
 #include "core/time/time_format.hpp"
 #include "net/loop/clock.hpp"
 
@@ -99,7 +99,7 @@ bool Destination::clear(Condition condition) {
 }
 
 std::string Destination::describe(const NoRoom& shortage) const {
-  const std::string reserve = cli::format_bytes(writer_.reserve_bytes());
+  const std::string reserve = format_bytes(writer_.reserve_bytes());
   switch (shortage.cause) {
     case NoRoom::Cause::other_programs:
       return fmt::format(
@@ -339,7 +339,7 @@ std::unique_ptr<store::PrivateFileWriter> Destination::try_start_base() {
   try {
     writer_.make_room(base_bytes + margin_bytes);
   } catch (const NoRoom& shortage) {
-    const std::string size = cli::format_bytes(base_bytes);
+    const std::string size = format_bytes(base_bytes);
     const std::string reason = describe(shortage);
     if (raise(Condition::base_postponed,
               fmt::format("a new base of {} does not fit, because {}", size, reason))) {
@@ -377,7 +377,7 @@ void Destination::add_base(BaseJob& job, std::uint64_t users_version) {
   survey();
   logging::log_info("saved a base",
                     {{"file", writer_.files().back().name()},
-                     {"size", cli::format_bytes(writer_.bytes(writer_.files().size() - 1))}});
+                     {"size", format_bytes(writer_.bytes(writer_.files().size() - 1))}});
 }
 
 }  // namespace graftd::archive

@@ -3,6 +3,7 @@
 #include "cmd/chaos/host.hpp"
 #include "store/files/file_lock.hpp"
 #include "store/files/private_file.hpp"
+#include "store/files/read_file.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/format.h>
@@ -10,8 +11,6 @@
 #include <algorithm>
 #include <cerrno>
 #include <fcntl.h>
-#include <fstream>
-#include <sstream>
 #include <sys/stat.h>
 #include <system_error>
 #include <unistd.h>
@@ -36,13 +35,6 @@ namespace {
   const int error = errno;
   throw_with_advice(
       {error, std::generic_category(), fmt::format("cannot {} {}", operation, path.string())});
-}
-
-std::string read_whole_file(const std::filesystem::path& path) {
-  std::ifstream file(path);
-  std::ostringstream text;
-  text << file.rdbuf();
-  return text.str();
 }
 
 }  // namespace
@@ -82,7 +74,9 @@ RecordStore::Contents RecordStore::load() const {
     if (entry.path().extension() != ".json") {
       continue;
     }
-    std::optional<FaultRecord> record = parse_record(read_whole_file(entry.path()));
+    constexpr std::size_t record_bytes_max = 64 << 20;
+    std::optional<FaultRecord> record =
+        parse_record(store::read_file(entry.path(), record_bytes_max).value_or(""));
     if (record && path_of(record->fault.id) == entry.path()) {
       contents.records.push_back(std::move(*record));
     } else {

@@ -1,6 +1,6 @@
-#include "cmd/cli/parsing/flag_values.hpp"
 #include "cmd/cli/terminal/output.hpp"
 #include "cmd/client/subcommands.hpp"
+#include "core/text/byte_size.hpp"
 #include "core/text/json_writer.hpp"
 #include "core/time/time_format.hpp"
 #include "core/time/timestamp.hpp"
@@ -285,7 +285,7 @@ class History {
             time,
             author_of(change),
             cli::field_text(change, "type"),
-            change.contains("size") ? cli::format_bytes(number_field(change, "size")) : "-",
+            change.contains("size") ? format_bytes(number_field(change, "size")) : "-",
             key_or_preview(change)};
   }
 

@@ -1,9 +1,9 @@
 #include "net/rest/inspection.hpp"
 
-#include "cmd/cli/parsing/flag_values.hpp"
 #include "cmd/cli/parsing/usage_error.hpp"
 #include "cmd/cli/terminal/output.hpp"
 #include "cmd/client/subcommands.hpp"
+#include "core/text/byte_size.hpp"
 #include "core/text/json_writer.hpp"
 #include "core/time/duration.hpp"
 #include "net/clients/activity.hpp"
@@ -25,7 +25,7 @@ namespace {
 namespace json = boost::json;
 
 std::string size_cell(const json::object& object, std::string_view name) {
-  return cli::format_bytes(number_field(object, name));
+  return format_bytes(number_field(object, name));
 }
 
 std::string time_cell(const json::object& object, std::string_view name) {

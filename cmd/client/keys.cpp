@@ -7,6 +7,7 @@
 #include "net/encoding/base64.hpp"
 #include "net/encoding/text.hpp"
 #include "net/http/message.hpp"
+#include "store/files/read_file.hpp"
 
 #include <fmt/format.h>
 
@@ -33,9 +34,9 @@ std::string read_value(Context& context) {
   if (context.streams.in.eof()) {
     throw cli::UsageError("put: only one value can come from standard input");
   }
-  auto value = net::read_bytes(context.streams.in, request_bytes_max);
+  auto value = store::read_stream(context.streams.in, request_bytes_max);
   if (!value) {
-    throw cli::UsageError("put: standard input " + value.error());
+    throw cli::UsageError("put: standard input " + value.error().message());
   }
   return *std::move(value);
 }

@@ -7,6 +7,7 @@
 #include "net/encoding/base64.hpp"
 #include "net/encoding/text.hpp"
 #include "net/http/message.hpp"
+#include "store/files/read_file.hpp"
 #include "viz/keys/values/value.hpp"
 
 #include <boost/json.hpp>
@@ -82,8 +83,9 @@ std::string read_transaction(const Context& context, const std::string& operand)
     return operand;
   }
   const std::string name = is_input ? "standard input" : operand.substr(1);
-  const auto text = (is_input ? net::read_bytes(context.streams.in, request_bytes_max)
-                              : net::read_bytes(name, request_bytes_max))
+  const auto text = (is_input ? store::read_stream(context.streams.in, request_bytes_max)
+                              : store::read_file(name, request_bytes_max))
+                        .transform_error(&store::ReadError::message)
                         .and_then(net::to_text);
   if (!text) {
     throw cli::UsageError(fmt::format("txn: {} {}", name, text.error()));

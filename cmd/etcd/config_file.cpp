@@ -2,7 +2,7 @@
 
 #include "cmd/cli/parsing/config_file.hpp"
 #include "cmd/cli/parsing/usage_error.hpp"
-#include "net/encoding/text.hpp"
+#include "store/files/read_file.hpp"
 
 #include <fmt/format.h>
 
@@ -148,9 +148,9 @@ Settings parse_config(const std::string& yaml) {
 
 Settings read_config_file(const std::string& path) {
   try {
-    const auto yaml = net::read_bytes(path, cli::config_bytes_max);
+    const auto yaml = store::read_file(path, cli::config_bytes_max);
     if (!yaml) {
-      throw cli::UsageError("the file " + yaml.error());
+      throw cli::UsageError("the file " + yaml.error().message());
     }
     return parse_config(*yaml);
   } catch (const std::runtime_error& error) {

@@ -3,7 +3,6 @@
 #include "cmd/cli/logging/log.hpp"
 #include "cmd/cli/logging/recurring_warnings.hpp"
 #include "cmd/cli/parsing/environment.hpp"
-#include "cmd/cli/parsing/flag_values.hpp"
 #include "cmd/node/log/sd_notify.hpp"
 #include "cmd/node/monitoring/metrics.hpp"
 #include "cmd/node/options/sizing.hpp"
@@ -11,6 +10,7 @@
 #include "cmd/node/serving/auth.hpp"
 #include "cmd/node/serving/client_server.hpp"
 #include "core/replica/base/errors.hpp"
+#include "core/text/byte_size.hpp"
 #include "core/time/duration.hpp"
 #include "net/loop/clock.hpp"
 
@@ -67,10 +67,9 @@ StartStage opening_stage(const store::DataDirectory& directory) {
     return {"looking for the cluster"};
   }
   const std::uint64_t loaded = directory.load_progress().loaded_bytes;
-  const std::string size = cli::format_bytes(directory.file_size(file));
-  return {
-      fmt::format("loading {}", file),
-      loaded == 0 ? size + " to read" : fmt::format("{} of {}", cli::format_bytes(loaded), size)};
+  const std::string size = format_bytes(directory.file_size(file));
+  return {fmt::format("loading {}", file),
+          loaded == 0 ? size + " to read" : fmt::format("{} of {}", format_bytes(loaded), size)};
 }
 
 const char* recovery_stage_name(const kv::StatusResponse& status) {

@@ -1,13 +1,13 @@
 #include "cmd/node/running_node.hpp"
 
 #include "cmd/cli/logging/log.hpp"
-#include "cmd/cli/parsing/flag_values.hpp"
 #include "cmd/cli/system/system_info.hpp"
 #include "cmd/node/monitoring/run_history.hpp"
 #include "cmd/node/node.hpp"
 #include "cmd/node/options/addresses.hpp"
 #include "cmd/node/storage/backup_file.hpp"
 #include "cmd/node/storage/injected_damage.hpp"
+#include "core/text/byte_size.hpp"
 #include "net/rest/chaos.hpp"
 #include "net/service/lease_ids.hpp"
 #include "store/file.hpp"
@@ -72,8 +72,8 @@ void log_node_start(const Options& options,
                      {"client_address", format_listen_addresses(options.http_listen)},
                      {"peer_address", identity.raft_address},
                      {"tls", options.client_uses_tls() ? "true" : "false"},
-                     {"quota", cli::format_bytes(options.configured_quota_bytes())},
-                     {"memory_quota", cli::format_bytes(options.quota_bytes)},
+                     {"quota", format_bytes(options.configured_quota_bytes())},
+                     {"memory_quota", format_bytes(options.quota_bytes)},
                      {"hint", hint}});
 }
 

@@ -5,6 +5,7 @@
 #include "cmd/vizor/replay_process.hpp"
 #include "cmd/vizor/vizor_log.hpp"
 #include "net/encoding/text.hpp"
+#include "store/files/read_file.hpp"
 #include "viz/server/server.hpp"
 
 #include <boost/asio/io_context.hpp>
@@ -40,7 +41,9 @@ std::optional<std::string> load_lesson(const std::string& path) {
   if (path.empty()) {
     return std::nullopt;
   }
-  const auto script = net::read_bytes(path, viz::server::script_bytes_max).and_then(net::to_text);
+  const auto script = store::read_file(path, viz::server::script_bytes_max)
+                          .transform_error(&store::ReadError::message)
+                          .and_then(net::to_text);
   if (!script) {
     throw std::runtime_error(fmt::format("{} {}", path, script.error()));
   }

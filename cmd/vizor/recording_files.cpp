@@ -1,7 +1,7 @@
 #include "cmd/vizor/recording_files.hpp"
 
-#include "cmd/cli/parsing/flag_values.hpp"
 #include "cmd/cli/system/cgroup.hpp"
+#include "core/text/byte_size.hpp"
 #include "net/encoding/text.hpp"
 #include "viz/gzip.hpp"
 
@@ -57,7 +57,7 @@ std::function<void()> make_memory_guard(std::string names) {
           fmt::format("the recording in {} does not fit in the {} of memory that this process can "
                       "use; give it more memory, or use a part of the recording",
                       names,
-                      cli::format_bytes(limit)));
+                      format_bytes(limit)));
     }
   };
 }

@@ -2,17 +2,18 @@
 
 #include "cmd/cli/system/subprocess.hpp"
 #include "cmd/cli/system/system_info.hpp"
+#include "store/files/read_file.hpp"
 #include "viz/raft/lessons/replay.hpp"
 
 #include <boost/json/serialize.hpp>
 #include <fmt/format.h>
 
 #include <csignal>
+#include <cstdint>
 #include <cstdio>
 #include <expected>
 #include <fstream>
 #include <iostream>
-#include <iterator>
 #include <sstream>
 #include <sys/prctl.h>
 #include <sys/resource.h>
@@ -118,7 +119,8 @@ viz::server::ReplayOutcome replay_in_child(const std::string& script, const std:
 int run_replay_child() {
   limit_this_process();
   try {
-    const std::string script(std::istreambuf_iterator<char>(std::cin), {});
+    // The parent has limited the script.
+    const std::string script = store::read_stream(std::cin, SIZE_MAX).value();
     const boost::json::object result = lessons::replay(script, announce_line);
     write_line(boost::json::serialize(result));
     return 0;

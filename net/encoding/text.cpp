@@ -1,13 +1,6 @@
 #include "net/encoding/text.hpp"
 
 #include <boost/locale/encoding_utf.hpp>
-#include <fmt/format.h>
-
-#include <cerrno>
-#include <cstdio>
-#include <fstream>
-#include <iostream>
-#include <system_error>
 
 namespace graftd::net {
 
@@ -24,30 +17,6 @@ bool is_text(std::string_view bytes) {
   } catch (const conv::conversion_error&) {
     return false;
   }
-}
-
-std::expected<std::string, std::string> read_bytes(std::istream& in, std::size_t bytes_max) {
-  std::string bytes;
-  std::string block(std::size_t{64} << 10, '\0');
-  while (in && bytes.size() <= bytes_max) {
-    in.read(block.data(), std::ssize(block));
-    bytes.append(block, 0, static_cast<std::size_t>(in.gcount()));
-  }
-  if (bytes.size() > bytes_max) {
-    return std::unexpected(bytes_max % (1U << 20) == 0
-                               ? fmt::format("exceeds {} MiB", bytes_max >> 20)
-                               : fmt::format("exceeds {} KiB", bytes_max >> 10));
-  }
-  // A read error on std::cin shows only in the C stream stdin.
-  if (in.bad() || !in.eof() || (&in == &std::cin && std::ferror(stdin) != 0)) {
-    return std::unexpected("cannot be read: " + std::generic_category().message(errno));
-  }
-  return bytes;
-}
-
-std::expected<std::string, std::string> read_bytes(const std::string& path, std::size_t bytes_max) {
-  std::ifstream file(path, std::ios::binary);
-  return read_bytes(file, bytes_max);
 }
 
 std::expected<std::string, std::string> to_text(std::string_view bytes) {

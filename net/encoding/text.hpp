@@ -1,17 +1,15 @@
 #pragma once
 
-#include <cstddef>
 #include <expected>
-#include <iosfwd>
 #include <string>
 #include <string_view>
 
-// Reads the text that people save with an editor: configuration, tokens, passwords, lessons,
+// Checks the text that people save with an editor: configuration, tokens, passwords, lessons,
 // transactions and recordings. Such text is UTF-8, with or without a byte order mark, and no other
 // encoding is guessed. Each parser treats a carriage return as white space.
 //
 // An error of these functions continues a sentence whose subject is the input, as in
-// "node0.conf" + " " + "cannot be read: Permission denied".
+// "node0.conf" + " " + "is not UTF-8 text".
 
 namespace graftd::net {
 
@@ -24,11 +22,6 @@ std::string_view skip_byte_order_mark(std::string_view text);
 // Returns true if `bytes` is valid UTF-8 without NUL. ASCII text in UTF-16 is valid UTF-8, but has
 // NULs.
 bool is_text(std::string_view bytes);
-
-// Returns the rest of `in`, or the contents of the file at `path`, byte for byte. Fails if there
-// are more than `bytes_max`, which must be a multiple of 1 KiB.
-std::expected<std::string, std::string> read_bytes(std::istream& in, std::size_t bytes_max);
-std::expected<std::string, std::string> read_bytes(const std::string& path, std::size_t bytes_max);
 
 // Returns `bytes` without a byte order mark, or fails with not_text_error.
 std::expected<std::string, std::string> to_text(std::string_view bytes);

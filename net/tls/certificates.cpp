@@ -3,21 +3,18 @@
 #include "net/loop/thread.hpp"
 #include "net/tls/openssl.hpp"
 #include "net/tls/verifier.hpp"
+#include "store/files/read_file.hpp"
 
 #include <fmt/format.h>
 #include <openssl/err.h>
 
 #include <algorithm>
-#include <array>
-#include <cerrno>
 #include <chrono>
 #include <condition_variable>
-#include <fcntl.h>
 #include <mutex>
 #include <set>
 #include <stdexcept>
 #include <system_error>
-#include <unistd.h>
 #include <utility>
 
 namespace graftd::tls {
@@ -549,28 +546,15 @@ std::optional<Validity> Certificates::ca_validity() const {
 void request_reload() noexcept { ++reload_requests; }
 
 std::optional<std::string> read_small_file(const std::string& path) {
-  const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  if (file < 0 && (errno == ENOENT || errno == ENOTDIR)) {
+  auto text = store::read_file(path, file_bytes_max);
+  if (text) {
+    return *std::move(text);
+  }
+  const std::error_code error = text.error().code;
+  if (error == std::errc::no_such_file_or_directory || error == std::errc::not_a_directory) {
     return std::nullopt;
   }
-  std::string text;
-  std::array<char, 4096> buffer;
-  ssize_t size = -1;
-  while (file >= 0 && text.size() < file_bytes_max) {
-    size = ::read(file, buffer.data(), buffer.size());
-    if (size <= 0) {
-      break;
-    }
-    text.append(buffer.data(), static_cast<std::size_t>(size));
-  }
-  const int error = size > 0 ? EFBIG : errno;
-  if (file >= 0) {
-    ::close(file);
-  }
-  if (size != 0) {
-    throw std::system_error(error, std::generic_category(), "cannot read " + path);
-  }
-  return text;
+  throw std::system_error(error, "cannot read " + path);
 }
 
 }  // namespace graftd::tls

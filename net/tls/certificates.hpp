@@ -122,7 +122,7 @@ class Certificates {
 void request_reload() noexcept;
 
 // Returns the contents of the file at `path`, or nullopt if it does not exist. Throws
-// std::system_error if the file cannot be read or has 4 MiB or more.
+// std::system_error if the file cannot be read or has more than 4 MiB.
 std::optional<std::string> read_small_file(const std::string& path);
 
 }  // namespace graftd::tls

@@ -1,12 +1,12 @@
 #include "store/archive/archiver_state.hpp"
 
 #include "store/data_directory.hpp"
+#include "store/files/read_file.hpp"
 
 #include <boost/json.hpp>
 
 #include <algorithm>
 #include <fcntl.h>
-#include <fstream>
 #include <tuple>
 #include <unistd.h>
 
@@ -41,8 +41,7 @@ Duration Backoff::remaining(WallInstant now, Duration first, Duration max) const
 }
 
 ArchiverState load_archiver_state(const std::string& directory) {
-  std::string text(file_bytes, ' ');
-  std::ifstream(state_path(directory)).read(text.data(), std::ssize(text));
+  const std::string text = read_file(state_path(directory), file_bytes).value_or("");
   try {
     boost::json::parse_options options;
     options.allow_invalid_utf8 = true;  // A condition can name a path.

@@ -1,6 +1,7 @@
 #include "store/etcd/raft_state.hpp"
 
 #include "store/data_directory.hpp"
+#include "store/files/read_file.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/format.h>
@@ -8,7 +9,6 @@
 #include <algorithm>
 #include <charconv>
 #include <filesystem>
-#include <fstream>
 #include <system_error>
 #include <utility>
 
@@ -226,19 +226,15 @@ std::vector<NumberedFile> list_files(const std::string& directory, std::string_v
 }
 
 // Does not map the file, because a running etcd may truncate it.
-std::string read_file(const std::string& path) {
-  std::error_code error;
-  const std::uintmax_t size = std::filesystem::file_size(path, error);
-  if (error || size > std::uint64_t{2} << 30) {
-    throw_unreadable(path, error ? error : std::make_error_code(std::errc::file_too_large));
+std::string read_etcd_file(const std::string& path) {
+  if (std::error_code ignored; std::filesystem::is_other(path, ignored)) {
+    throw_unreadable(path, std::make_error_code(std::errc::not_supported));  // A pipe would block.
   }
-  std::ifstream file(path, std::ios::binary);
-  std::string bytes(size, '\0');
-  if (!file.is_open() || file.read(bytes.data(), std::ssize(bytes)).bad()) {
-    throw_unreadable(path, {errno, std::generic_category()});
+  auto bytes = read_file(path, std::size_t{2} << 30);
+  if (!bytes) {
+    throw_unreadable(path, bytes.error().code);
   }
-  bytes.resize(static_cast<std::size_t>(file.gcount()));
-  return bytes;
+  return *std::move(bytes);
 }
 
 Wal read_wal(const std::vector<NumberedFile>& segments, Index start, Index applied) {
@@ -251,7 +247,7 @@ Wal read_wal(const std::vector<NumberedFile>& segments, Index start, Index appli
   }
   for (; segment != segments.end(); ++segment) {
     try {
-      wal.add_segment(read_file(segment->path), segment + 1 == segments.end());
+      wal.add_segment(read_etcd_file(segment->path), segment + 1 == segments.end());
     } catch (const CorruptionError& error) {
       throw CorruptionError(fmt::format("in {}, {}", segment->path, error.what()));
     }
@@ -316,7 +312,7 @@ RaftState read_raft_state(const std::string& snap_directory,
   std::vector<NumberedFile> snap_files = list_files(snap_directory, ".snap");
   std::ranges::reverse(snap_files);
   for (const NumberedFile& file : snap_files) {
-    const std::optional<etcd_log::Snapshot> snapshot = parse_snap_file(read_file(file.path));
+    const std::optional<etcd_log::Snapshot> snapshot = parse_snap_file(read_etcd_file(file.path));
     if (!snapshot) {
       continue;
     }

@@ -2,12 +2,11 @@
 
 #include "core/cluster/entry.hpp"
 #include "core/text/json_writer.hpp"
+#include "store/files/read_file.hpp"
 
 #include <algorithm>
 #include <array>
 #include <filesystem>
-#include <fstream>
-#include <iterator>
 #include <optional>
 #include <utility>
 
@@ -49,8 +48,8 @@ std::optional<std::string> read_asset_file(const std::string& directory, std::st
   if (!std::filesystem::is_regular_file(file_path, ignored)) {
     return std::nullopt;
   }
-  std::ifstream stream(file_path, std::ios::binary);
-  return std::string(std::istreambuf_iterator<char>(stream), {});
+  constexpr std::size_t asset_bytes_max = 64 << 20;
+  return store::read_file(file_path, asset_bytes_max).value_or("");
 }
 
 std::optional<std::string> find_embedded(std::string_view path) {

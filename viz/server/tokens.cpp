@@ -1,6 +1,7 @@
 #include "viz/server/tokens.hpp"
 
 #include "net/encoding/text.hpp"
+#include "store/files/read_file.hpp"
 
 #include <fmt/format.h>
 
@@ -80,7 +81,7 @@ std::optional<std::string> read_token_file(const std::string& path) {
   if (std::error_code ignored; !std::filesystem::is_regular_file(path, ignored)) {
     return std::nullopt;
   }
-  const auto bytes = net::read_bytes(path, token_file_bytes_max);
+  const auto bytes = store::read_file(path, token_file_bytes_max);
   return bytes ? std::optional(std::string(net::skip_byte_order_mark(*bytes))) : std::nullopt;
 }
 

@@ -4,6 +4,7 @@
 #include "net/encoding/text.hpp"
 #include "net/encoding/url_userinfo.hpp"
 #include "net/tls/certificates.hpp"
+#include "store/files/read_file.hpp"
 
 #include <fmt/format.h>
 
@@ -149,7 +150,9 @@ std::string resolve_token(const CredentialFlags& flags,
     return token.empty() ? "" : checked_token("-token", token);
   }
   constexpr std::size_t file_bytes_max = 64 << 10;
-  const auto text = net::read_bytes(flags.token_file, file_bytes_max).and_then(net::to_text);
+  const auto text = store::read_file(flags.token_file, file_bytes_max)
+                        .transform_error(&store::ReadError::message)
+                        .and_then(net::to_text);
   if (!text) {
     // The message omits the path, which may be a token passed to the wrong flag.
     throw UsageError("-token-file: the file " + text.error());

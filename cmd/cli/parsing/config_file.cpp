@@ -3,6 +3,7 @@
 #include "cmd/cli/parsing/usage_error.hpp"
 #include "core/text/json_writer.hpp"
 #include "net/encoding/text.hpp"
+#include "store/files/read_file.hpp"
 
 #include <fmt/format.h>
 
@@ -78,9 +79,9 @@ std::vector<Setting> parse_settings(std::string_view text, const std::string& pa
 }
 
 std::vector<Setting> read_settings(const std::string& path) {
-  const auto bytes = net::read_bytes(path, config_bytes_max);
+  const auto bytes = store::read_file(path, config_bytes_max);
   if (!bytes) {
-    throw UsageError(fmt::format("-config: {} {}", path, bytes.error()));
+    throw UsageError(fmt::format("-config: {} {}", path, bytes.error().message()));
   }
   return parse_settings(*bytes, path);
 }

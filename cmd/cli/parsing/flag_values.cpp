@@ -1,6 +1,7 @@
 #include "cmd/cli/parsing/flag_values.hpp"
 
 #include "core/text/ascii.hpp"
+#include "core/text/byte_size.hpp"
 #include "core/time/timestamp.hpp"
 #include "net/loop/clock.hpp"
 
@@ -63,17 +64,6 @@ std::string_view trim_whitespace(std::string_view text) {
   const std::size_t begin = std::min(text.find_first_not_of(whitespace), text.size());
   text.remove_prefix(begin);
   return text.substr(0, text.find_last_not_of(whitespace) + 1);
-}
-
-constexpr std::uint64_t gibibyte = std::uint64_t{1} << 30;
-
-// Formats a positive multiple of 1 KiB in the largest unit that divides it: "64MiB".
-std::string format_size(std::uint64_t bytes) {
-  if (bytes % gibibyte == 0) {
-    return fmt::format("{}GiB", bytes >> 30);
-  }
-  return bytes % (1U << 20) == 0 ? fmt::format("{}MiB", bytes >> 20)
-                                 : fmt::format("{}KiB", bytes >> 10);
 }
 
 // Returns the supported unit that a suffix such as "GB", "g" or " GiB" probably means, or an empty
@@ -236,8 +226,8 @@ std::uint64_t parse_size(const std::string& flag,
                         "from {} to {}",
                         flag,
                         text,
-                        format_size(std::max<std::uint64_t>(min, 1 << 10)),
-                        format_size(max)));
+                        format_bytes(std::max<std::uint64_t>(min, 1 << 10)),
+                        format_bytes(max)));
       }
     }
   }
@@ -257,20 +247,6 @@ std::uint64_t parse_count(const std::string& flag,
         fmt::format("{}: \"{}\" is not a number between {} and {}", flag, text, min, max));
   }
   return value;
-}
-
-std::string format_bytes(std::uint64_t bytes) {
-  const auto mib = static_cast<double>(bytes) / (1 << 20);
-  if (mib >= 1024) {
-    return fmt::format("{:.4g}GiB", mib / 1024);
-  }
-  if (mib >= 1) {
-    return fmt::format("{:.4g}MiB", mib);
-  }
-  if (bytes >= 1024) {
-    return fmt::format("{:.4g}KiB", mib * 1024);
-  }
-  return fmt::format("{}B", bytes);
 }
 
 When parse_when(const std::string& flag, const std::string& text) {

@@ -86,9 +86,6 @@ std::uint64_t parse_count(const std::string& flag,
                           std::uint64_t max,
                           std::uint64_t min = 1);
 
-// Formats a size for messages, such as "88MiB" or "1.5GiB".
-std::string format_bytes(std::uint64_t bytes);
-
 // Parses the value of `flag` as a revision, an RFC 3339 time, or a duration that says how long ago
 // it was. Throws UsageError.
 When parse_when(const std::string& flag, const std::string& text);

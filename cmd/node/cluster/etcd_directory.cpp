@@ -1,11 +1,11 @@
 #include "cmd/node/cluster/etcd_directory.hpp"
 
-#include "cmd/cli/parsing/flag_values.hpp"
 #include "cmd/cli/system/system_info.hpp"
 #include "cmd/node/cluster/etcd_replay.hpp"
 #include "cmd/node/cluster/open_store.hpp"
 #include "cmd/node/cluster/revision_bump.hpp"
 #include "cmd/node/options/sizing.hpp"
+#include "core/text/byte_size.hpp"
 #include "core/text/json_writer.hpp"
 #include "store/etcd/fence.hpp"
 #include "store/etcd/raft_state.hpp"
@@ -207,7 +207,7 @@ Contents read_contents(const Options& options, const std::string& database, bool
                         raft.members.size(),
                         raft.cluster_id,
                         data.revisions.current.value,
-                        cli::format_bytes((data.live + data.history).memory),
+                        format_bytes((data.live + data.history).memory),
                         raft.last_term.value,
                         raft.last_index.value),
                     .cluster_version = data.cluster_version,
@@ -312,8 +312,8 @@ std::vector<std::string> find_size_problems(const Options& options, kv::Cost siz
     problems.push_back(
         fmt::format("graftd needs {} on the disk beside etcd's files, but only {} are free; free "
                     "some space, or compact and defragment etcd",
-                    cli::format_bytes(needed),
-                    cli::format_bytes(free)));
+                    format_bytes(needed),
+                    format_bytes(free)));
   }
   return problems;
 }

@@ -1,8 +1,8 @@
 #include "cmd/node/options/sizing.hpp"
 
-#include "cmd/cli/parsing/flag_values.hpp"
 #include "cmd/cli/parsing/usage_error.hpp"
 #include "core/replica/writes/write_throttle.hpp"
+#include "core/text/byte_size.hpp"
 
 #include <fmt/format.h>
 
@@ -122,8 +122,8 @@ void check_client_memory(const Options& options) {
         "{}: {} leaves the store less than a tenth of the {} that are usable within {}; give at "
         "most {}MiB, or give the member more memory",
         options.name_of(Setting::client_memory),
-        cli::format_bytes(options.client_memory_bytes),
-        cli::format_bytes(limit.usable_bytes),
+        format_bytes(options.client_memory_bytes),
+        format_bytes(limit.usable_bytes),
         limit.source,
         allowed / one_mib));
   }
@@ -177,12 +177,12 @@ std::string describe_quota(const Options& options) {
   return fmt::format(
       "the quota is {}, and {} ({}) has room for {} of keys and small values, or about {} versions "
       "of Kubernetes objects, beside {} for clients",
-      cli::format_bytes(options.configured_quota_bytes()),
+      format_bytes(options.configured_quota_bytes()),
       options.memory_limit.source,
-      cli::format_bytes(options.memory_limit.bytes),
-      cli::format_bytes(memory),
+      format_bytes(options.memory_limit.bytes),
+      format_bytes(memory),
       memory / version.memory / 1000 * 1000,
-      cli::format_bytes(options.client_memory_bytes));
+      format_bytes(options.client_memory_bytes));
 }
 
 std::string describe_memory_shortage(const Options& options,
@@ -198,11 +198,11 @@ std::string describe_memory_shortage(const Options& options,
   return fmt::format(
       "the keys, small values and recent writes need {} of memory, but {} ({}) has room for "
       "only {} beside {} for clients; {}",
-      cli::format_bytes(memory_bytes),
+      format_bytes(memory_bytes),
       options.memory_limit.source,
-      cli::format_bytes(options.memory_limit.bytes),
-      cli::format_bytes(memory_quota(options)),
-      cli::format_bytes(options.client_memory_bytes),
+      format_bytes(options.memory_limit.bytes),
+      format_bytes(memory_quota(options)),
+      format_bytes(options.client_memory_bytes),
       advice);
 }
 
@@ -221,8 +221,8 @@ std::optional<std::string> find_share_shortage(const Options& options,
   return fmt::format(
       "the store holds {}, but the default quota for this member's memory and disk is only {}; set "
       "{}={}MiB to keep the cluster's quota",
-      cli::format_bytes(store.used_bytes()),
-      cli::format_bytes(quota),
+      format_bytes(store.used_bytes()),
+      format_bytes(quota),
       options.name_of(Setting::quota_bytes),
       (store.limit_bytes + one_mib - 1) / one_mib);
 }

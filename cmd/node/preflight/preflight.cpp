@@ -2,7 +2,6 @@
 
 #include "cmd/cli/cluster/cluster_client.hpp"
 #include "cmd/cli/cluster/credentials.hpp"
-#include "cmd/cli/parsing/flag_values.hpp"
 #include "cmd/cli/system/system_info.hpp"
 #include "cmd/node/cluster/etcd_directory.hpp"
 #include "cmd/node/cluster/formation_settings.hpp"
@@ -11,6 +10,7 @@
 #include "cmd/node/options/sizing.hpp"
 #include "cmd/node/preflight/etcd_voters.hpp"
 #include "cmd/node/serving/client_server.hpp"
+#include "core/text/byte_size.hpp"
 #include "core/text/host_port.hpp"
 #include "core/time/duration.hpp"
 #include "net/encoding/json_text.hpp"
@@ -229,7 +229,7 @@ Findings check_etcd_directory(const Options& options, const std::string& databas
           "unknown, and "
           "the data is estimated at {} from the size of its database; check again when etcd is "
           "less busy",
-          cli::format_bytes(bytes))});
+          format_bytes(bytes))});
   // The memory is a guess that suits Kubernetes' objects.
   add(Severity::warning,
       find_size_problems(options, {.total = bytes, .memory = bytes / 10, .encoded = bytes}));

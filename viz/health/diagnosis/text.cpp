@@ -1,13 +1,14 @@
 #include "viz/health/diagnosis/text.hpp"
 
-#include <fmt/format.h>
+#include "core/text/byte_size.hpp"
+
+#include <algorithm>
 
 namespace graftd::viz::diagnosis {
 
 std::string size_text(std::int64_t bytes) {
-  const double mebibytes = static_cast<double>(bytes) / (1 << 20);
-  return mebibytes < 1024 ? fmt::format("{:.1f} MiB", mebibytes)
-                          : fmt::format("{:.1f} GiB", mebibytes / 1024);
+  return format_bytes(static_cast<std::uint64_t>(std::max<std::int64_t>(bytes, 0)),
+                      SizeStyle::prose);
 }
 
 }  // namespace graftd::viz::diagnosis

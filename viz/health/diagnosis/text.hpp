@@ -10,7 +10,7 @@ namespace graftd::viz::diagnosis {
 
 using NameSet = std::set<std::string>;
 
-// Returns a size in MiB or GiB.
+// Formats a size from a member's report, whose numbers are signed. A negative size counts as 0.
 std::string size_text(std::int64_t bytes);
 
 }  // namespace graftd::viz::diagnosis
