@@ -9,7 +9,6 @@
 #include <array>
 #include <bit>
 #include <cmath>
-#include <cstdio>
 
 namespace graftd::bench {
 
@@ -29,20 +28,14 @@ double per_second(const LatencyHistogram& latencies, Duration elapsed) {
   return elapsed > Duration(0) ? static_cast<double>(latencies.count()) / to_seconds(elapsed) : 0;
 }
 
-std::string format_number(const char* format, double value) {
-  std::array<char, 32> text;
-  std::snprintf(text.data(), text.size(), format, value);
-  return text.data();
-}
-
 std::string format_ms(Duration duration) {
-  return format_number("%.2f", to_seconds(duration) * 1e3);
+  return fmt::format("{:.2f}", to_seconds(duration) * 1e3);
 }
 
 cli::Row latency_row(const char* name, const LatencyHistogram& latencies, Duration elapsed) {
   cli::Row row = {name,
                   std::to_string(latencies.count()),
-                  format_number("%.0f", per_second(latencies, elapsed)),
+                  fmt::format("{:.0f}", per_second(latencies, elapsed)),
                   format_ms(latencies.mean())};
   for (const Percentile& percentile : percentiles) {
     row.push_back(format_ms(latencies.percentile(percentile.percent)));
@@ -82,10 +75,10 @@ std::string to_text(const Result& result) {
   if (result.reads.count() > 0) {
     rows.push_back(latency_row("reads", result.reads, result.elapsed));
   }
-  std::string text = fmt::format("{}longest gap between successful requests: {} ms in {} s\n",
+  std::string text = fmt::format("{}longest gap between successful requests: {} ms in {:.1f} s\n",
                                  cli::format_table(rows),
                                  format_ms(result.longest_gap),
-                                 format_number("%.1f", to_seconds(result.elapsed)));
+                                 to_seconds(result.elapsed));
   for (const auto& [name, count] : result.errors) {
     text += fmt::format("errors: {} x {}\n", count, name);
   }

@@ -119,6 +119,7 @@ SurveyResult run_survey(const Options& options, const formation::Survey& survey)
     }));
   }
   SurveyResult outcome;
+  std::vector<std::string> errors;
   for (std::size_t i = 0; i < results.size(); ++i) {
     EndpointResult result = results[i].get();
     std::optional<formation::Report> report = formation::decode_report(result.body.value_or(""));
@@ -136,8 +137,9 @@ SurveyResult run_survey(const Options& options, const formation::Survey& survey)
     } else if (result.connected) {
       outcome.other_servers.push_back(survey.endpoints[i]);
     }
-    outcome.errors += (outcome.errors.empty() ? "" : "; ") + result.error;
+    errors.push_back(std::move(result.error));
   }
+  outcome.errors = fmt::to_string(fmt::join(errors, "; "));
   return outcome;
 }
 

@@ -4,6 +4,7 @@
 
 #include <chrono>
 #include <optional>
+#include <ranges>
 #include <utility>
 
 namespace graftd::nodelog {
@@ -82,12 +83,7 @@ logging::Message disk_space_message(const replica::DiskSpaceChange& change) {
 }
 
 std::string nodes_field(const std::vector<NodeId>& nodes) {
-  std::string text;
-  for (const NodeId& node : nodes) {
-    text += text.empty() ? "" : ",";
-    text += node.text;
-  }
-  return text;
+  return fmt::to_string(fmt::join(nodes | std::views::transform(&NodeId::text), ","));
 }
 
 }  // namespace graftd::nodelog

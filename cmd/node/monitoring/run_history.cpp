@@ -12,6 +12,7 @@
 #include <deque>
 #include <fcntl.h>
 #include <fstream>
+#include <ranges>
 #include <sstream>
 #include <tuple>
 #include <unistd.h>
@@ -42,6 +43,10 @@ std::uint64_t count_oom_kills() {
     }
   }
   return 0;
+}
+
+std::string format_run(const Run& run) {
+  return fmt::format("{} {} {} {}", run.started_s, run.boot_id, run.oom_kills, run.exit);
 }
 
 std::deque<Run> read_runs(int file) {
@@ -91,15 +96,8 @@ void record_start(const std::string& path) {
     }
   }
   recorded_runs.push_back(current);
-  std::string text;
-  for (const Run& run : recorded_runs) {
-    text += fmt::format("{}{} {} {} {}",
-                        text.empty() ? "" : "\n",
-                        run.started_s,
-                        run.boot_id,
-                        run.oom_kills,
-                        run.exit);
-  }
+  const std::string text =
+      fmt::to_string(fmt::join(recorded_runs | std::views::transform(format_run), "\n"));
   std::ignore = ftruncate(file, write(file, text.data(), text.size()));
   runs_file = file;
   for (const int signal : {SIGABRT, SIGSEGV, SIGBUS, SIGILL, SIGFPE}) {

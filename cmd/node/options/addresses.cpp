@@ -10,6 +10,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <ranges>
 #include <set>
 #include <string_view>
 
@@ -215,11 +216,8 @@ bool is_own_host(const std::string& host, const HostPort& client, const NodeId& 
 }
 
 std::string format_listen_addresses(const std::vector<net::ListenAddress>& addresses) {
-  std::string text;
-  for (const net::ListenAddress& listen : addresses) {
-    text += (text.empty() ? "" : ",") + net::format_listen_address(listen);
-  }
-  return text;
+  return fmt::to_string(
+      fmt::join(addresses | std::views::transform(net::format_listen_address), ","));
 }
 
 bool is_local_listener(const net::ListenAddress& listen) {

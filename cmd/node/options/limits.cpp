@@ -3,21 +3,19 @@
 #include "cmd/cli/parsing/flag_values.hpp"
 #include "cmd/cli/parsing/usage_error.hpp"
 #include "core/text/ascii.hpp"
+#include "core/text/number.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <thread>
 
 namespace graftd::node {
 
 std::uint64_t parse_revision_bump(const std::string& name, const std::string& text) {
   constexpr std::uint64_t amount_max = 10'000'000'000'000;  // See kv::bumped_revision().
-  std::uint64_t amount = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), amount);
-  if (error != std::errc{} || end != text.data() + text.size() || amount == 0 ||
-      amount > amount_max) {
+  const auto amount = parse_number<std::uint64_t>(text);
+  if (!amount || *amount == 0 || *amount > amount_max) {
     throw cli::UsageError(
         fmt::format("{}: \"{}\" is not a number from 1 to {}; give more than the "
                     "number of writes that may have been lost",
@@ -25,7 +23,7 @@ std::uint64_t parse_revision_bump(const std::string& name, const std::string& te
                     text,
                     amount_max));
   }
-  return amount;
+  return *amount;
 }
 
 std::string expand_home(const std::string& path, const cli::Environment& environment) {

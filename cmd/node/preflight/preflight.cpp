@@ -39,6 +39,7 @@
 #include <limits>
 #include <optional>
 #include <set>
+#include <span>
 #include <string_view>
 #include <sys/file.h>
 #include <sys/socket.h>
@@ -685,10 +686,9 @@ std::string unrelated_files_message(const std::string& directory) {
   }
   std::ranges::sort(names);
   const std::size_t listed = std::min(names.size(), listed_max);
-  std::string text = directory + " has no node data yet, but contains other files: ";
-  for (std::size_t i = 0; i < listed; ++i) {
-    text += (i == 0 ? "" : ", ") + names[i];
-  }
+  std::string text = fmt::format("{} has no node data yet, but contains other files: {}",
+                                 directory,
+                                 fmt::join(std::span(names).first(listed), ", "));
   if (names.size() > listed) {
     text += fmt::format(
         " and {}{} more", names.size() == counted_max ? "at least " : "", names.size() - listed);
