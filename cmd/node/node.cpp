@@ -24,6 +24,7 @@
 #include <csignal>
 #include <cstdlib>
 #include <iostream>
+#include <optional>
 #include <unistd.h>
 #include <utility>
 
@@ -96,7 +97,8 @@ int run_node(const Options& initial_options) {
     report_command_problem(logging::Level::warn, "configuration problem", warning);
   }
   try {
-    const std::string unrelated_files = unrelated_files_message(initial_options.data_directory);
+    const std::optional<std::string> unrelated_files =
+        unrelated_files_warning(initial_options.data_directory);
     reject_part_of_directory(initial_options.data_directory);
     store::DataDirectory directory(initial_options.member_directory());
     directory.check_format();
@@ -104,8 +106,8 @@ int run_node(const Options& initial_options) {
     Options options = initial_options;
     options.id = choose_node_id(options, directory);
     logging::initialize(options.id.text, options.log_level, options.log_format);
-    if (!unrelated_files.empty()) {
-      logging::log_warning("data directory problem", {{"detail", unrelated_files}});
+    if (unrelated_files) {
+      logging::log_warning("data directory problem", {{"detail", *unrelated_files}});
     }
     if (options.listed_name != Options::ListedName::unused &&
         is_registered_at_ip_address(options, directory)) {

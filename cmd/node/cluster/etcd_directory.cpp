@@ -18,6 +18,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <expected>
 #include <fcntl.h>
 #include <filesystem>
 #include <set>
@@ -133,48 +134,56 @@ Revision choose_restored_revision(const store::etcd::Summary& data) {
       {data.revisions.current.value - amount}, data.time_us, make_revision_bump(amount));
 }
 
-// Returns why the data cannot be converted exactly and what to do, or an empty string.
-std::string convert(const Options& options,
-                    const SnapshotFile& file,
-                    const RaftState& raft,
-                    Contents& contents) {
-  kv::StateMachine& store = contents.store;
+// Loads the database of a member that has run, and applies the requests that only its log has.
+std::expected<void, std::string> load_and_replay(const Options& options,
+                                                 const SnapshotFile& file,
+                                                 const RaftState& raft,
+                                                 Contents& contents) {
   const store::etcd::Summary& data = file.summary();
   const Revision revision = data.revisions.current;
+  if (data.consistent_index < raft.snapshot_index ||
+      (data.consistent_index == Index{} && revision > Revision{1})) {
+    return std::unexpected(
+        fmt::format("its log does not continue its database, which ends at entry {}",
+                    data.consistent_index.value));
+  }
+  try {
+    contents.store = file.load(std::nullopt);
+    return replay_etcd_requests(
+        raft.tail, data, options.replica.election_timeout, contents.store, contents.log);
+  } catch (const store::etcd::CorruptFileError& error) {
+    return std::unexpected(
+        fmt::format("{}, which `etcdctl compaction {}` removes", error.what(), revision.value));
+  }
+}
+
+// The error says why the data cannot be converted exactly, and what to do.
+std::expected<void, std::string> convert(const Options& options,
+                                         const SnapshotFile& file,
+                                         const RaftState& raft,
+                                         Contents& contents) {
+  const store::etcd::Summary& data = file.summary();
   if (raft.is_restored) {
     const Revision restored = choose_restored_revision(data);
-    store = file.load(restored);
+    contents.store = file.load(restored);
     if (const std::optional<std::string> warning = revision_lead_warning(restored)) {
       contents.warnings.push_back(*warning);
     }
-    return "";
+    return {};
   }
   if (data.consistent_index > raft.last_index) {
-    return fmt::format(
+    return std::unexpected(fmt::format(
         "its log ends at entry {}, before its database at entry {}, so the log is damaged and the "
         "latest writes may be missing; to accept that loss, pass the database to `graftd restore`",
         raft.last_index.value,
-        data.consistent_index.value);
+        data.consistent_index.value));
   }
-  std::string obstacle;
-  if (data.consistent_index < raft.snapshot_index ||
-      (data.consistent_index == Index{} && revision > Revision{1})) {
-    obstacle = fmt::format("its log does not continue its database, which ends at entry {}",
-                           data.consistent_index.value);
-  } else {
-    try {
-      store = file.load(std::nullopt);
-      obstacle = replay_etcd_requests(
-          raft.tail, data, options.replica.election_timeout, store, contents.log);
-    } catch (const store::etcd::CorruptFileError& error) {
-      obstacle =
-          fmt::format("{}, which `etcdctl compaction {}` removes", error.what(), revision.value);
-    }
+  if (const auto replayed = load_and_replay(options, file, raft, contents); !replayed) {
+    return std::unexpected(replayed.error() +
+                           "; start etcd on all members, stop its clients, put any key, and "
+                           "stop etcd with SIGTERM");
   }
-  return obstacle.empty() ? ""
-                          : obstacle +
-                                "; start etcd on all members, stop its clients, put any key, and "
-                                "stop etcd with SIGTERM";
+  return {};
 }
 
 Contents read_contents(const Options& options, const std::string& database, bool loads_data) {
@@ -214,8 +223,10 @@ Contents read_contents(const Options& options, const std::string& database, bool
                     .alarms = data.alarms};
   check_contents(options, data, raft, contents);
   if (loads_data && contents.refusals.empty()) {
-    contents.obstacle = convert(options, file, raft, contents);
-    contents.log.is_convertible = contents.obstacle.empty();
+    if (const auto converted = convert(options, file, raft, contents); !converted) {
+      contents.obstacle = converted.error();
+    }
+    contents.log.is_convertible = !contents.obstacle;
   }
   return contents;
 }

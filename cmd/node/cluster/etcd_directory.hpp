@@ -5,6 +5,7 @@
 #include "core/formation/report.hpp"
 #include "store/data_directory.hpp"
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -52,7 +53,7 @@ class EtcdDirectory {
     std::vector<std::string> warnings{};
     // Why this member's data cannot be converted exactly, which matters only if its log is the most
     // advanced.
-    std::string obstacle{};
+    std::optional<std::string> obstacle{};
     kv::StateMachine store{};
     kv::Alarms alarms{};
   };

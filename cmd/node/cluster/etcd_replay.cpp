@@ -235,11 +235,12 @@ Digest digest_of_leases_and_users(const kv::StateMachine& store, auth::AuthState
 
 }  // namespace
 
-std::string replay_etcd_requests(const std::map<Index, etcd_log::Request>& tail,
-                                 const store::etcd::Summary& database,
-                                 Duration election_timeout,
-                                 kv::StateMachine& store,
-                                 formation::EtcdLog& log) {
+std::expected<void, std::string> replay_etcd_requests(
+    const std::map<Index, etcd_log::Request>& tail,
+    const store::etcd::Summary& database,
+    Duration election_timeout,
+    kv::StateMachine& store,
+    formation::EtcdLog& log) {
   const auto history =
       std::make_shared<formation::EtcdHistory>(make_history(store, database.consistent_index));
   log.history = history;
@@ -249,16 +250,17 @@ std::string replay_etcd_requests(const std::map<Index, etcd_log::Request>& tail,
     try {
       replay.apply(request);
     } catch (const InexactError& error) {
-      return fmt::format("entry {} of its log, which its database does not include yet, {}",
-                         index.value,
-                         error.what());
+      return std::unexpected(
+          fmt::format("entry {} of its log, which its database does not include yet, {}",
+                      index.value,
+                      error.what()));
     }
     add_digests(store, *history);
     history->revisions[index] = store.revisions().current;
   }
   history->last_index = log.last_index;
   log.leases_and_users = digest_of_leases_and_users(store, database.users.state);
-  return "";
+  return {};
 }
 
 }  // namespace graftd::node

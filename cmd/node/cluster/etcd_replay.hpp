@@ -5,6 +5,7 @@
 #include "store/etcd/raft_state.hpp"
 #include "store/etcd/snapshot_file.hpp"
 
+#include <expected>
 #include <map>
 #include <string>
 
@@ -15,11 +16,12 @@ namespace graftd::node {
 // No size limit or quota applies. `election_timeout` determines etcd's shortest TTL. Adds to
 // `log`, which must have its last index, the digests that the members compare.
 //
-// Returns an empty string, or else why the result may differ from etcd's; `store` is then useless.
-std::string replay_etcd_requests(const std::map<Index, etcd_log::Request>& tail,
-                                 const store::etcd::Summary& database,
-                                 Duration election_timeout,
-                                 kv::StateMachine& store,
-                                 formation::EtcdLog& log);
+// Fails, with the reason, if the result may differ from etcd's; `store` is then useless.
+std::expected<void, std::string> replay_etcd_requests(
+    const std::map<Index, etcd_log::Request>& tail,
+    const store::etcd::Summary& database,
+    Duration election_timeout,
+    kv::StateMachine& store,
+    formation::EtcdLog& log);
 
 }  // namespace graftd::node

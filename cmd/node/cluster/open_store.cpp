@@ -274,7 +274,8 @@ class Opener {
       discard_store();
     }
     const std::string heading = explanation.exit_code == 0 ? explanation.message + ": " : "";
-    const std::string obstacle = decision.rule == Rule::inconvertible ? etcd_.obstacle : "";
+    const std::string obstacle =
+        decision.rule == Rule::inconvertible ? etcd_.obstacle.value_or("") : "";
     throw StartupError(explanation.exit_code, heading + explanation.detail + obstacle);
   }
 
@@ -431,9 +432,8 @@ class Opener {
   }
 
   void require_reachable_listener() const {
-    if (const std::string conflict = loopback_conflict_message(view_.configuration, options_);
-        !conflict.empty()) {
-      throw StartupError(2, conflict);
+    if (const auto valid = validate_loopback_only(view_.configuration, options_); !valid) {
+      throw StartupError(2, valid.error());
     }
   }
 

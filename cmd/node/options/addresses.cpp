@@ -224,19 +224,20 @@ bool is_local_listener(const net::ListenAddress& listen) {
   return !listen.path.empty() || cli::is_loopback_host(listen.address.host);
 }
 
-std::string loopback_conflict_message(const Configuration& members, const Options& options) {
+std::expected<void, std::string> validate_loopback_only(const Configuration& members,
+                                                        const Options& options) {
   const Member* self = members.find(options.id);
   if (!options.loopback_only || self == nullptr || members.members.size() == 1) {
-    return "";
+    return {};
   }
   const auto address = parse_host_port(self->raft_address);
   if (!address || cli::is_loopback_host(address->host)) {
-    return "";
+    return {};
   }
-  return fmt::format("the other members reach {} at {}, but {}",
-                     options.id.text,
-                     self->raft_address,
-                     cli::loopback_only_hint());
+  return std::unexpected(fmt::format("the other members reach {} at {}, but {}",
+                                     options.id.text,
+                                     self->raft_address,
+                                     cli::loopback_only_hint()));
 }
 
 std::vector<std::string> find_address_conflicts(const Configuration& members,

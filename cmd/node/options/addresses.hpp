@@ -4,6 +4,7 @@
 #include "core/cluster/configuration.hpp"
 #include "core/text/host_port.hpp"
 
+#include <expected>
 #include <string>
 #include <vector>
 
@@ -44,10 +45,10 @@ std::string format_listen_addresses(const std::vector<net::ListenAddress>& addre
 // Returns true if `listen` is a Unix socket or a loopback address.
 bool is_local_listener(const net::ListenAddress& listen);
 
-// Returns an error message if this node would listen on loopback only although `members` lists it
-// with a non-loopback peer address, so that the other members could not reach it. Returns an empty
-// string if there is no such conflict or the node is the only member.
-std::string loopback_conflict_message(const Configuration& members, const Options& options);
+// Fails if this node would listen on loopback only although `members` lists it with a non-loopback
+// peer address, so that the other members could not reach it. The only member never fails.
+std::expected<void, std::string> validate_loopback_only(const Configuration& members,
+                                                        const Options& options);
 
 // Returns one warning for each member other than `self` whose peer address resolves to this
 // machine, where this node cannot reach it. An example is 10.0.2.15, which every Vagrant machine

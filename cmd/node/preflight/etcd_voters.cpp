@@ -11,6 +11,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <expected>
 #include <thread>
 
 namespace graftd::node {
@@ -134,11 +135,10 @@ Finding compare_voters(EtcdVoters& voters) {
                       fmt::join(latest, ", "))};
 }
 
-// Adds `member` to `voters` if it runs etcd. Returns why neither etcd nor graftd answers, or an
-// empty string.
-std::string contact_voter(const Options& options,
-                          const UnstartedMember& member,
-                          EtcdVoters& voters) {
+// Adds `member` to `voters` if it runs etcd. Fails if neither etcd nor graftd answers.
+std::expected<void, std::string> contact_voter(const Options& options,
+                                               const UnstartedMember& member,
+                                               EtcdVoters& voters) {
   std::string error = "it has no valid peer URL";
   for (const std::string& url : member.peer_urls) {
     if (const auto address = parse_endpoint(address_of_url(url))) {
@@ -147,15 +147,15 @@ std::string contact_voter(const Options& options,
       if (response && response->status == 200) {
         voters.names.push_back(escape_controls(member.name));
         voters.clients.push_back(std::move(client));
-        return "";
+        return {};
       }
       error = run_survey(options, {{{address_of_url(url)}}, {}, voter_timeout}).errors;
       if (error.empty()) {
-        break;
+        return {};
       }
     }
   }
-  return error;
+  return std::unexpected(error);
 }
 
 }  // namespace
@@ -178,14 +178,14 @@ Findings check_etcd_voters(Options options, const formation::EtcdLog& log) {
     }
     ++remaining;
     const std::string name = escape_controls(member.name);
-    const std::string error = contact_voter(options, member, voters);
+    const auto contacted = contact_voter(options, member, voters);
     if (!std::ranges::contains(voters.names, name)) {
       findings.push_back({Severity::warning,
                           fmt::format("the data of {} was not compared: {}",
                                       name,
-                                      error.empty() ? "it already runs graftd" : error)});
+                                      contacted.error_or("it already runs graftd"))});
     }
-    if (!error.empty() && id != log.member_id) {
+    if (!contacted && id != log.member_id) {
       dead.push_back(name);
     }
   }

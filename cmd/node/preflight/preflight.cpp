@@ -140,6 +140,8 @@ constexpr std::size_t page_bytes = 4096;  // About what a small write appends to
 // The highest median fsync latency that does not cause a warning.
 constexpr Duration good_fsync_latency = std::chrono::milliseconds(10);
 
+std::error_code errno_code() { return {errno, std::generic_category()}; }
+
 // Returns `path` as an absolute path if it exists, otherwise its nearest existing ancestor.
 std::string nearest_existing_path(const std::string& path) {
   std::error_code ignored;
@@ -198,10 +200,10 @@ Findings check_etcd_directory(const Options& options, const std::string& databas
       add(Severity::error, contents.refusals);
       add(Severity::warning, contents.warnings);
       add(Severity::warning, upgrade_warnings(contents.cluster_version));
-      if (!contents.obstacle.empty()) {
+      if (contents.obstacle) {
         add(Severity::error,
             {"the conversion is refused if this member has the latest writes: " +
-             contents.obstacle});
+             *contents.obstacle});
       } else if (contents.refusals.empty()) {
         add(Severity::ok,
             {directory.is_in_use()
@@ -350,28 +352,29 @@ Finding check_advertised_address(const std::string& flag,
   return {Severity::ok, "the advertised address is " + address};
 }
 
-const char* listen_error_advice(int error) {
-  if (error == EADDRINUSE) {
+const char* listen_error_advice(std::error_code error) {
+  if (error == std::errc::address_in_use) {
     return "find the process with `ss -ltnp` and stop it, or choose another port";
   }
-  if (error == EACCES) {
+  if (error == std::errc::permission_denied) {
     return "ports below 1024 require privileges; choose another port";
   }
   return "use an address of this machine, or [::] for all interfaces";
 }
 
-// Returns 0 if a server can listen at `address`, and otherwise an errno value.
-int try_bind(const addrinfo& address) {
-  const int descriptor = socket(address.ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  if (descriptor < 0) {
-    return errno;
+// Succeeds if a server can listen at `address`.
+std::expected<void, std::error_code> probe_bind(const addrinfo& address) {
+  const store::FileDescriptor probe(socket(address.ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  if (!probe) {
+    return std::unexpected(errno_code());
   }
   // Set SO_REUSEADDR as the server does; otherwise connections in TIME_WAIT would block the port.
   const int enabled = 1;
-  setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &enabled, sizeof(enabled));
-  const int error = bind(descriptor, address.ai_addr, address.ai_addrlen) == 0 ? 0 : errno;
-  close(descriptor);
-  return error;
+  setsockopt(probe.get(), SOL_SOCKET, SO_REUSEADDR, &enabled, sizeof(enabled));
+  if (bind(probe.get(), address.ai_addr, address.ai_addrlen) != 0) {
+    return std::unexpected(errno_code());
+  }
+  return {};
 }
 
 Finding check_port(const std::string& flag, const HostPort& endpoint) {
@@ -383,17 +386,14 @@ Finding check_port(const std::string& flag, const HostPort& endpoint) {
             fmt::format("{}: {} cannot be resolved: {}", flag, address, found.error().message)};
   }
   const addrinfo& first = **found;
-  const int error = try_bind(first);
-  if (error == 0) {
+  const auto bound = probe_bind(first);
+  if (bound) {
     return {Severity::ok, address + " is free"};
   }
-  const std::string advice = listen_error_advice(error);
+  const std::string advice = listen_error_advice(bound.error());
   return {Severity::error,
-          fmt::format("{}: cannot listen on {}: {}; {}",
-                      flag,
-                      address,
-                      std::generic_category().message(error),
-                      advice)};
+          fmt::format(
+              "{}: cannot listen on {}: {}; {}", flag, address, bound.error().message(), advice)};
 }
 
 std::chrono::microseconds wall_clock() {
@@ -663,12 +663,12 @@ int run_preflight_checks(const Options& options, Findings flag_findings) {
   return passed ? 0 : 1;
 }
 
-std::string unrelated_files_message(const std::string& directory) {
+std::optional<std::string> unrelated_files_warning(const std::string& directory) {
   constexpr std::size_t listed_max = 3;
   constexpr std::size_t counted_max = 1000;  // Counting more would take too long.
   std::error_code error;
   if (!files::is_empty(store::member_directory(directory), error) && !error) {
-    return "";
+    return std::nullopt;
   }
   error.clear();
   std::vector<std::string> names;
@@ -682,7 +682,7 @@ std::string unrelated_files_message(const std::string& directory) {
     }
   }
   if (names.empty()) {
-    return "";
+    return std::nullopt;
   }
   std::ranges::sort(names);
   const std::size_t listed = std::min(names.size(), listed_max);
@@ -721,8 +721,8 @@ Findings check_directory(const Options& options) {
   if (Findings findings = check_contents(options); !findings.empty()) {
     return findings;
   }
-  if (const std::string unrelated_files = unrelated_files_message(path); !unrelated_files.empty()) {
-    return {{Severity::warning, unrelated_files}, check_free_space(existing, options)};
+  if (const std::optional<std::string> unrelated_files = unrelated_files_warning(path)) {
+    return {{Severity::warning, *unrelated_files}, check_free_space(existing, options)};
   }
   const char* state = " can be used";
   if (!exists) {
@@ -733,13 +733,12 @@ Findings check_directory(const Options& options) {
   return {{Severity::ok, path + state}, check_free_space(existing, options)};
 }
 
-std::optional<std::vector<Duration>> measure_fsync_latencies(const std::string& directory,
-                                                             std::size_t count_max,
-                                                             Duration time_max) {
+std::expected<std::vector<Duration>, std::error_code> measure_fsync_latencies(
+    const std::string& directory, std::size_t count_max, Duration time_max) {
   using Clock = std::chrono::steady_clock;
   const store::FileDescriptor file = open_temp_file(directory);
   if (!file) {
-    return std::nullopt;
+    return std::unexpected(errno_code());
   }
   const std::array<char, page_bytes> page{};
   std::vector<Duration> latencies;
@@ -748,7 +747,7 @@ std::optional<std::vector<Duration>> measure_fsync_latencies(const std::string& 
     const Clock::time_point started_at = Clock::now();
     if (write(file.get(), page.data(), page.size()) != ssize_t{page_bytes} ||
         fdatasync(file.get()) != 0) {
-      return std::nullopt;
+      return std::unexpected(errno_code());
     }
     latencies.push_back(std::chrono::duration_cast<Duration>(Clock::now() - started_at));
   }
@@ -778,12 +777,10 @@ Finding evaluate_fsync_latencies(std::vector<Duration> latencies, Duration elect
 
 Findings check_disk(const Options& options) {
   const std::string directory = nearest_existing_path(options.data_directory);
-  std::optional<std::vector<Duration>> latencies =
-      measure_fsync_latencies(directory, fsync_samples_max, fsync_time_max);
+  auto latencies = measure_fsync_latencies(directory, fsync_samples_max, fsync_time_max);
   if (!latencies) {
-    return {
-        {Severity::error,
-         fmt::format("cannot write to {}: {}", directory, std::generic_category().message(errno))}};
+    return {{Severity::error,
+             fmt::format("cannot write to {}: {}", directory, latencies.error().message())}};
   }
   return {evaluate_fsync_latencies(*std::move(latencies), options.replica.election_timeout)};
 }

@@ -5,9 +5,11 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <expected>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <system_error>
 #include <vector>
 
 // `graftd node check` and `graftd etcd check`: find problems that would keep a node from starting
@@ -42,9 +44,8 @@ Findings check_certificates(const Options& options);
 // checks that it can be converted.
 Findings check_directory(const Options& options);
 // Returns a warning if `directory` contains other files but no node data, which suggests a wrong
-// path such as a home directory. Returns an empty string otherwise, or if the directory cannot be
-// read.
-std::string unrelated_files_message(const std::string& directory);
+// path such as a home directory. Returns nullopt otherwise, or if the directory cannot be read.
+std::optional<std::string> unrelated_files_warning(const std::string& directory);
 // Measures the fsync latency of the data directory's disk for up to 2 s, and rates it against the
 // election timeout.
 Findings check_disk(const Options& options);
@@ -65,11 +66,10 @@ Findings check_fd_limit(const Options& options);
 Findings check_events(const Options& options);
 
 // Repeatedly appends 4 KiB to a temporary file in `directory` and calls fdatasync(). Returns the
-// latency of each append, stopping after `count_max` samples or `time_max`. Returns nullopt and
-// leaves errno set if the file cannot be created or written.
-std::optional<std::vector<Duration>> measure_fsync_latencies(const std::string& directory,
-                                                             std::size_t count_max,
-                                                             Duration time_max);
+// latency of each append, stopping after `count_max` samples or `time_max`. Fails if the file
+// cannot be created or written.
+std::expected<std::vector<Duration>, std::error_code> measure_fsync_latencies(
+    const std::string& directory, std::size_t count_max, Duration time_max);
 // Rates measured fsync latencies: an error if the median exceeds half of `election_timeout`, and a
 // warning if the maximum does or if the median exceeds 10 ms. Requires: `latencies` is not empty.
 Finding evaluate_fsync_latencies(std::vector<Duration> latencies, Duration election_timeout);

@@ -12,15 +12,16 @@ TEST_CASE("a loopback-only node reports that other members know it by a network 
   options.id = {"a"};
   Configuration members;
   members.members[{"a"}].raft_address = "10.0.0.1:12000";
-  CHECK(loopback_conflict_message(members, options).empty());
+  CHECK(validate_loopback_only(members, options));
   members.members[{"b"}].raft_address = "127.0.0.1:12001";
-  CHECK(
-      loopback_conflict_message(members, options).starts_with("the other members reach a at 10."));
+  CHECK(validate_loopback_only(members, options)
+            .error_or("")
+            .starts_with("the other members reach a at 10."));
   options.loopback_only = false;
-  CHECK(loopback_conflict_message(members, options).empty());
+  CHECK(validate_loopback_only(members, options));
   options.loopback_only = true;
   options.id = {"b"};
-  CHECK(loopback_conflict_message(members, options).empty());
+  CHECK(validate_loopback_only(members, options));
 }
 
 TEST_CASE("a loopback address advertised by a member on another machine causes a warning") {

@@ -31,10 +31,10 @@ struct EtcdReplay {
     REQUIRE(request.ParseFromString(data));
     const std::string prefix = "entry 9 of its log, which its database does not include yet, ";
     formation::EtcdLog log;
-    const std::string reason =
+    const auto replayed =
         replay_etcd_requests({{Index{9}, request}}, database, std::chrono::seconds(1), store, log);
-    REQUIRE((reason.empty() || reason.starts_with(prefix)));
-    return reason.empty() ? "" : reason.substr(prefix.size());
+    REQUIRE((replayed || replayed.error().starts_with(prefix)));
+    return replayed ? "" : replayed.error().substr(prefix.size());
   }
 
   // `field` is the member of the request that holds `message`.

@@ -33,24 +33,25 @@ struct TempDirectory {
 
 TEST_CASE("a new data directory that contains unrelated files causes a warning") {
   const TempDirectory directory;
-  CHECK(unrelated_files_message(directory.path).empty());
-  CHECK(unrelated_files_message(directory.path + "/none").empty());
+  CHECK_FALSE(unrelated_files_warning(directory.path));
+  CHECK_FALSE(unrelated_files_warning(directory.path + "/none"));
   std::filesystem::create_directory(directory.path + "/member");
   std::filesystem::create_directory(directory.path + "/lost+found");
-  CHECK(unrelated_files_message(directory.path).empty());
+  CHECK_FALSE(unrelated_files_warning(directory.path));
   directory.create_file("b.txt");
   CHECK(
-      unrelated_files_message(directory.path) ==
+      unrelated_files_warning(directory.path).value() ==
       directory.path +
           " has no node data yet, but contains other files: b.txt; is it the right directory? The "
           "node will not modify them");
   for (const char* name : {"e", "a.txt", "d", "c"}) {
     directory.create_file(name);
   }
-  CHECK(unrelated_files_message(directory.path).find(": a.txt, b.txt, c and 2 more; is it") !=
-        std::string::npos);
+  CHECK(
+      unrelated_files_warning(directory.path).value().find(": a.txt, b.txt, c and 2 more; is it") !=
+      std::string::npos);
   directory.create_file("member/identity");
-  CHECK(unrelated_files_message(directory.path).empty());
+  CHECK_FALSE(unrelated_files_warning(directory.path));
 }
 
 // Creates the data directory of a one-node cluster whose member is called `name`.
