@@ -8,6 +8,7 @@
 #include "cmd/cli/terminal/progress.hpp"
 #include "cmd/subcommands.hpp"
 #include "core/text/byte_size.hpp"
+#include "core/text/number.hpp"
 #include "core/time/duration.hpp"
 #include "core/time/time_format.hpp"
 #include "net/encoding/json_text.hpp"
@@ -26,7 +27,6 @@
 #include <boost/json.hpp>
 #include <fmt/format.h>
 
-#include <charconv>
 #include <filesystem>
 #include <future>
 #include <ostream>
@@ -156,12 +156,11 @@ int run(RunFlags flags, const cli::Invocation& invocation) {
 }
 
 std::optional<std::uint64_t> parse_cluster_id(const std::string& flag, const std::string& text) {
-  std::uint64_t id = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), id, 16);
-  if (error != std::errc() || end != text.data() + text.size()) {
+  const auto id = parse_number<std::uint64_t>(text, 16);
+  if (!id) {
     throw cli::UsageError(fmt::format("{}: \"{}\" is not a hexadecimal cluster ID", flag, text));
   }
-  return id;
+  return *id;
 }
 
 void declare_run_flags(cli::Command& command, RunFlags& flags) {

@@ -3,6 +3,7 @@
 #include "cmd/cli/terminal/output.hpp"
 #include "cmd/subcommands.hpp"
 #include "core/text/json_writer.hpp"
+#include "core/text/number.hpp"
 
 #include <boost/json/serialize.hpp>
 #include <fmt/format.h>
@@ -10,7 +11,6 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
-#include <charconv>
 #include <iostream>
 #include <set>
 #include <sstream>
@@ -39,9 +39,8 @@ struct Options {
 };
 
 int parse_days(const std::string& flag, const std::string& text) {
-  int days = 0;
-  const auto parsed = std::from_chars(text.data(), text.data() + text.size(), days);
-  if (parsed.ec != std::errc() || *parsed.ptr != '\0' || days < 1 || days > days_max) {
+  const int days = parse_number<int>(text).value_or(0);
+  if (days < 1 || days > days_max) {
     throw cli::UsageError(
         fmt::format("{}: \"{}\" is not a whole number from 1 to 3650", flag, text));
   }

@@ -1,6 +1,7 @@
 #include "cmd/chaos/fault.hpp"
 
 #include "core/base/overloaded.hpp"
+#include "core/text/number.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -8,7 +9,6 @@
 #include <algorithm>
 #include <arpa/inet.h>
 #include <array>
-#include <charconv>
 #include <set>
 
 namespace graftd::chaos {
@@ -76,12 +76,7 @@ std::optional<Address> parse_address(std::string_view text) {
   const int prefix_max = address.is_ipv6 ? 128 : 32;
   address.prefix_length = prefix_max;
   if (slash != std::string_view::npos) {
-    const std::string_view digits = text.substr(slash + 1);
-    const auto [end, error] =
-        std::from_chars(digits.data(), digits.data() + digits.size(), address.prefix_length);
-    if (error != std::errc() || end != digits.data() + digits.size()) {
-      return std::nullopt;
-    }
+    address.prefix_length = parse_number<int>(text.substr(slash + 1)).value_or(-1);
   }
   if (address.prefix_length < 0 || address.prefix_length > prefix_max ||
       !to_address_bytes(address.is_ipv6, address.host)) {

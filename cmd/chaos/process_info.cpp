@@ -4,13 +4,13 @@
 #include "cmd/cli/parsing/environment.hpp"
 #include "cmd/cli/parsing/flag_values.hpp"
 #include "cmd/cli/parsing/usage_error.hpp"
+#include "core/text/number.hpp"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <algorithm>
 #include <arpa/inet.h>
-#include <charconv>
 #include <chrono>
 #include <ctime>
 #include <filesystem>
@@ -243,12 +243,9 @@ std::vector<std::int64_t> listening_pids(const std::vector<Address>& addresses,
   std::vector<std::int64_t> pids;
   std::error_code error;
   for (const auto& entry : std::filesystem::directory_iterator("/proc", error)) {
-    const std::string name = entry.path().filename().string();
-    std::int64_t pid = 0;
-    const auto parsed = std::from_chars(name.data(), name.data() + name.size(), pid);
-    const bool is_process = parsed.ec == std::errc() && parsed.ptr == name.data() + name.size();
-    if (is_process && owns_any_socket(entry.path(), sockets)) {
-      pids.push_back(pid);
+    const auto pid = parse_number<std::int64_t>(entry.path().filename().string());
+    if (pid && owns_any_socket(entry.path(), sockets)) {
+      pids.push_back(*pid);
     }
   }
   return pids;

@@ -4,14 +4,15 @@
 #include "cmd/chaos/subprocess.hpp"
 #include "cmd/cli/system/system_info.hpp"
 #include "cmd/cli/terminal/streams.hpp"
+#include "core/text/number.hpp"
 
+#include <boost/algorithm/string/trim.hpp>
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <arpa/inet.h>
 #include <array>
 #include <chrono>
-#include <cstdlib>
 #include <fcntl.h>
 #include <filesystem>
 #include <fstream>
@@ -215,7 +216,8 @@ bool SystemHost::has_net_admin() const {
   for (std::string line; std::getline(file, line);) {
     constexpr std::string_view key = "CapEff:";
     if (line.starts_with(key)) {
-      const std::uint64_t capabilities = std::strtoull(line.c_str() + key.size(), nullptr, 16);
+      const std::string digits = boost::trim_copy(line.substr(key.size()));
+      const std::uint64_t capabilities = parse_number<std::uint64_t>(digits, 16).value_or(0);
       return ((capabilities >> cap_net_admin) & 1) != 0;
     }
   }

@@ -3,6 +3,7 @@
 #include "cmd/chaos/options.hpp"
 #include "cmd/cli/parsing/flag_values.hpp"
 #include "cmd/cli/parsing/usage_error.hpp"
+#include "core/text/number.hpp"
 
 #include <fmt/format.h>
 
@@ -38,14 +39,11 @@ std::string invalid_value_message(std::string_view label,
 bool is_number_char(char c) { return (c >= '0' && c <= '9') || c == '.'; }
 
 std::optional<double> parse_decimal(std::string_view text) {
-  double value = 0;
-  const auto [end, error] =
-      std::from_chars(text.data(), text.data() + text.size(), value, std::chars_format::fixed);
-  if (text.empty() || !std::ranges::all_of(text, is_number_char) || error != std::errc() ||
-      end != text.data() + text.size()) {
+  const auto value = parse_number<double>(text, std::chars_format::fixed);
+  if (!value || !std::ranges::all_of(text, is_number_char)) {
     return std::nullopt;
   }
-  return value;
+  return *value;
 }
 
 // Formats `value` with the fewest digits that parse back to the same number, without an exponent.

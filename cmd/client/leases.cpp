@@ -3,12 +3,12 @@
 #include "cmd/cli/terminal/output.hpp"
 #include "cmd/client/subcommands.hpp"
 #include "core/text/json_writer.hpp"
+#include "core/text/number.hpp"
 #include "core/time/duration.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/format.h>
 
-#include <charconv>
 #include <string>
 #include <vector>
 
@@ -52,13 +52,6 @@ std::string format_lease(const boost::json::value& body) {
   return text;
 }
 
-std::optional<std::uint64_t> parse_number(std::string_view text, int base) {
-  std::uint64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number, base);
-  return error == std::errc() && end == text.data() + text.size() ? std::optional(number)
-                                                                  : std::nullopt;
-}
-
 bool may_exist(Context& context, std::uint64_t lease) {
   const cli::CallResult result = context.cluster.call(
       "GET", fmt::format("/v1/leases/{}", lease), "", "", cli::RequestKind::read);
@@ -72,8 +65,8 @@ std::string format_lease_id(std::uint64_t id) { return fmt::format("{:016x}", id
 
 // Most IDs have 16 digits in decimal too, but only the hexadecimal form has leading zeros.
 std::uint64_t parse_lease_id(Context& context, std::string_view text) {
-  const std::optional<std::uint64_t> hexadecimal = parse_number(text, 16);
-  const std::optional<std::uint64_t> decimal = parse_number(text, 10);
+  const auto hexadecimal = parse_number<std::uint64_t>(text, 16);
+  const auto decimal = parse_number<std::uint64_t>(text);
   if (!hexadecimal && !decimal) {
     throw cli::UsageError(fmt::format(
         "\"{}\" is not a lease ID; use the 16 hexadecimal digits that `lease grant 30s` prints",

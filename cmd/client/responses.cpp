@@ -2,10 +2,10 @@
 
 #include "cmd/cli/parsing/usage_error.hpp"
 #include "core/base/overloaded.hpp"
+#include "core/text/number.hpp"
 
 #include <boost/json.hpp>
 
-#include <charconv>
 #include <iostream>
 
 namespace graftd::client {
@@ -20,11 +20,8 @@ std::string header_or_empty(const http::Response& response, std::string_view nam
 }
 
 std::optional<std::uint64_t> numeric_header(const http::Response& response, std::string_view name) {
-  const std::string text = header_or_empty(response, name);
-  std::uint64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  return error == std::errc() && end == text.data() + text.size() ? std::optional(number)
-                                                                  : std::nullopt;
+  const auto number = parse_number<std::uint64_t>(header_or_empty(response, name));
+  return number ? std::optional(*number) : std::nullopt;
 }
 
 std::optional<http::Response> response_or_report(Context& context, cli::CallResult result) {

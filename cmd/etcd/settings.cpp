@@ -2,12 +2,12 @@
 
 #include "cmd/cli/parsing/flag_values.hpp"
 #include "cmd/cli/parsing/usage_error.hpp"
+#include "core/text/number.hpp"
 #include "core/time/duration.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <chrono>
 #include <limits>
 #include <set>
@@ -128,13 +128,11 @@ std::optional<std::int64_t> parse_go_integer(const std::string& text) {
     }
   }
   constexpr std::uint64_t largest = std::numeric_limits<std::int64_t>::max();
-  std::uint64_t magnitude = 0;
-  const char* last = digits.data() + digits.size();
-  const auto [end, error] = std::from_chars(digits.data(), last, magnitude, base);
-  if (error != std::errc() || end != last || (is_negative && magnitude > largest + 1)) {
+  const auto magnitude = parse_number<std::uint64_t>(digits, base);
+  if (!magnitude || (is_negative && *magnitude > largest + 1)) {
     return std::nullopt;
   }
-  return static_cast<std::int64_t>(is_negative ? -magnitude : std::min(magnitude, largest));
+  return static_cast<std::int64_t>(is_negative ? -*magnitude : std::min(*magnitude, largest));
 }
 
 Duration parse_go_duration(const std::string& origin, const std::string& text) {

@@ -1,14 +1,16 @@
 #include "cmd/help/man_page.hpp"
 
 #include "cmd/cli/parsing/command.hpp"
+#include "cmd/cli/parsing/environment.hpp"
 #include "cmd/cli/parsing/help_text.hpp"
+#include "core/text/number.hpp"
 #include "core/time/time_format.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cstdlib>
 #include <ctime>
+#include <optional>
 
 namespace graftd::help {
 namespace {
@@ -189,9 +191,8 @@ const cli::Command* find_program_for_page(const cli::Command& graftd, const std:
 }
 
 std::string man_page_date() {
-  // NOLINTNEXTLINE(concurrency-mt-unsafe): no thread modifies the environment.
-  const char* epoch = std::getenv("SOURCE_DATE_EPOCH");
-  return format_date(epoch == nullptr ? std::time(nullptr) : std::strtoll(epoch, nullptr, 10));
+  const std::optional<std::string> epoch = cli::process_environment("SOURCE_DATE_EPOCH");
+  return format_date(epoch ? parse_number<std::time_t>(*epoch).value_or(0) : std::time(nullptr));
 }
 
 }  // namespace graftd::help

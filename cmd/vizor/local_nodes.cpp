@@ -6,12 +6,12 @@
 #include "cmd/cli/parsing/usage_error.hpp"
 #include "cmd/cli/system/system_info.hpp"
 #include "core/text/host_port.hpp"
+#include "core/text/number.hpp"
 #include "net/encoding/url_userinfo.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <filesystem>
 #include <optional>
 #include <string>
@@ -72,18 +72,16 @@ std::vector<HostPort> find_local_nodes(std::uint16_t vizor_port) {
   std::error_code error;
   for (std::filesystem::directory_iterator it("/proc", error), end; !error && it != end;
        it.increment(error)) {
-    const std::string name = it->path().filename();
-    std::int64_t pid = 0;
-    if (std::from_chars(name.data(), name.data() + name.size(), pid).ec != std::errc() ||
-        !belongs_to_this_user(pid)) {
+    const auto pid = parse_number<std::int64_t>(it->path().filename().string());
+    if (!pid || !belongs_to_this_user(*pid)) {
       continue;
     }
-    const chaos::ProcessInfo process = chaos::read_process_info(pid);
+    const chaos::ProcessInfo process = chaos::read_process_info(*pid);
     if (!chaos::is_node(process) || !is_configured_for_vizor(process, vizor_port)) {
       continue;
     }
     const std::optional<HostPort> address = client_address_of(process);
-    if (address && is_only_listener(pid, *address)) {
+    if (address && is_only_listener(*pid, *address)) {
       nodes.push_back(*address);
     }
   }

@@ -2,6 +2,7 @@
 
 #include "cmd/cli/system/subprocess.hpp"
 #include "cmd/cli/system/system_info.hpp"
+#include "core/text/number.hpp"
 #include "store/files/read_file.hpp"
 #include "viz/raft/lessons/replay.hpp"
 
@@ -14,7 +15,6 @@
 #include <expected>
 #include <fstream>
 #include <iostream>
-#include <sstream>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -105,7 +105,7 @@ viz::server::ReplayOutcome replay_in_child(const std::string& script, const std:
   std::string last_output;
   for (std::string line; std::getline(output, line);) {
     if (line.starts_with('@')) {
-      std::istringstream(line.substr(1)) >> line_number;
+      line_number = parse_number<std::size_t>(line.substr(1)).value_or(0);
     } else {
       last_output = std::move(line);
     }

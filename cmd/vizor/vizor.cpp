@@ -17,13 +17,13 @@
 #include "cmd/vizor/ui_commands.hpp"
 #include "cmd/vizor/vizor_log.hpp"
 #include "core/text/ascii.hpp"
+#include "core/text/number.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/signal_set.hpp>
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <chrono>
 #include <filesystem>
 #include <iostream>
@@ -212,11 +212,8 @@ void parse_store_flags(const ServeFlags& flags, ServeConfig& config) {
     throw cli::UsageError(
         "-store: cannot be used with replay, because the run is already in a file");
   }
-  std::uint64_t megabytes = 0;
-  const char* end = flags.store_mb.data() + flags.store_mb.size();
-  const auto parsed = std::from_chars(flags.store_mb.data(), end, megabytes);
-  if (parsed.ec != std::errc() || parsed.ptr != end || megabytes == 0 ||
-      megabytes > megabytes_max) {
+  const std::uint64_t megabytes = parse_number<std::uint64_t>(flags.store_mb).value_or(0);
+  if (megabytes == 0 || megabytes > megabytes_max) {
     throw cli::UsageError(fmt::format(
         "-store-mb: \"{}\" is not an integer from 1 to {}", flags.store_mb, megabytes_max));
   }

@@ -1,6 +1,7 @@
 #include "cmd/cli/system/subprocess.hpp"
 
 #include "cmd/cli/system/system_info.hpp"
+#include "core/text/number.hpp"
 
 #include <fmt/format.h>
 
@@ -113,7 +114,7 @@ std::vector<int> inheritable_fds() {
   std::vector<int> fds;
   std::error_code ignored;
   for (const auto& entry : std::filesystem::directory_iterator("/proc/self/fd", ignored)) {
-    const int fd = std::stoi(entry.path().filename());
+    const int fd = parse_number<int>(entry.path().filename().string()).value_or(-1);
     if (fd > STDERR_FILENO && ::fcntl(fd, F_GETFD) == 0) {
       fds.push_back(fd);
     }
