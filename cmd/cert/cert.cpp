@@ -7,6 +7,7 @@
 
 #include <boost/json/serialize.hpp>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <array>
@@ -172,10 +173,7 @@ void print_certificates(const std::vector<tls::CertificateInfo>& certificates, b
   std::vector<cli::Row> rows = {{"NAME", "KIND", "EXPIRES", "ISSUER", "HOSTS"}};
   for (const auto& [subject, issuer, validity] : certificates) {
     const std::string kind = kinds.at(static_cast<std::size_t>(subject.kind));
-    std::string hosts;
-    for (const std::string& host : subject.hosts) {
-      hosts += (hosts.empty() ? "" : ",") + host;
-    }
+    const std::string hosts = fmt::to_string(fmt::join(subject.hosts, ","));
     rows.push_back({subject.name,
                     kind,
                     tls::format_day(validity.not_after),

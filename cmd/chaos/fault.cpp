@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <arpa/inet.h>
 #include <array>
+#include <ranges>
 #include <set>
 
 namespace graftd::chaos {
@@ -47,11 +48,7 @@ std::string format_peers(const std::vector<Address>& peers) {
   if (peers.empty()) {
     return "all hosts";
   }
-  std::string text;
-  for (const Address& peer : peers) {
-    text += (text.empty() ? "" : ", ") + format_address(peer);
-  }
-  return text;
+  return fmt::to_string(fmt::join(peers | std::views::transform(format_address), ", "));
 }
 
 std::string describe_selectors(const Fault& fault) {
@@ -125,10 +122,7 @@ std::string describe(const Fault& fault) {
   std::string text = fault.kind;
   const auto* shaping = std::get_if<Shaping>(&fault.mechanism);
   if (shaping != nullptr && !shaping->drop_ingress) {
-    text.clear();
-    for (const std::string& arg : shaping->netem_args) {
-      text += (text.empty() ? "" : " ") + arg;
-    }
+    text = fmt::to_string(fmt::join(shaping->netem_args, " "));
   }
   text += describe_selectors(fault);
   if (fault.port) {

@@ -3,14 +3,16 @@
 #include "cmd/cli/terminal/quoting.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <ranges>
 
 namespace graftd::chaos {
 
 std::string to_shell(const Command& command) {
-  std::string text;
-  for (const std::string& arg : command.argv) {
-    text += (text.empty() ? "" : " ") + cli::shell_quote(arg);
-  }
+  const auto quote = [](const std::string& arg) { return cli::shell_quote(arg); };
+  const std::string text =
+      fmt::to_string(fmt::join(command.argv | std::views::transform(quote), " "));
   return command.input.empty() ? text : fmt::format("{} <<'END'\n{}END", text, command.input);
 }
 

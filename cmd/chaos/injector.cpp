@@ -5,8 +5,10 @@
 #include "cmd/chaos/tool_errors.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
+#include <ranges>
 
 namespace graftd::chaos {
 namespace {
@@ -49,12 +51,9 @@ void Injector::emit_event(const FaultRecord& record, FaultPhase phase) {
                    .details = {},
                    .expires_ms = is_begin ? record.expires_ms : std::nullopt};
   const auto add_peers = [&event](const std::string& key, const PacketSelector& selector) {
-    std::string peers;
-    for (const Address& peer : selector.peers) {
-      peers += (peers.empty() ? "" : ",") + format_address(peer);
-    }
     if (selector.enabled) {
-      event.details.emplace_back(key, peers.empty() ? "*" : peers);
+      const auto peers = selector.peers | std::views::transform(format_address);
+      event.details.emplace_back(key, peers.empty() ? "*" : fmt::to_string(fmt::join(peers, ",")));
     }
   };
   add_peers("to", fault.egress);
@@ -79,15 +78,11 @@ void Injector::check_preconditions(const Fault& fault, bool force) const {
   if (shaping != nullptr) {
     const std::vector<std::string> devices = host_.devices();
     if (!std::ranges::contains(devices, shaping->device)) {
-      std::string device_list;
-      for (const std::string& device : devices) {
-        device_list += (device_list.empty() ? "" : ", ") + device;
-      }
       throw Error(ExitCode::not_found,
                   fmt::format("there is no device {} on this machine; available devices: {}; to "
                               "affect a node, use -on NODE",
                               shaping->device,
-                              device_list));
+                              fmt::join(devices, ", ")));
     }
   }
   if (!host_.has_net_admin()) {

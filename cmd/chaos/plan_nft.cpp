@@ -1,6 +1,7 @@
 #include "cmd/chaos/plan.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 
@@ -36,14 +37,15 @@ struct NftBlock {
 
   std::string format_set(bool ingress, bool is_ipv6) const {
     const PacketSelector& selector = ingress ? fault.ingress : fault.egress;
-    std::string elements;
+    std::vector<std::string> elements;
     for (const Address& peer : selector.peers) {
       if (selector.enabled && peer.is_ipv6 == is_ipv6) {
-        elements += (elements.empty() ? "" : ", ") + format_address(peer);
+        elements.push_back(format_address(peer));
       }
     }
     // nft does not accept an empty element list.
-    const std::string list = elements.empty() ? "" : " elements = { " + elements + " }";
+    const std::string list =
+        elements.empty() ? "" : fmt::format(" elements = {{ {} }}", fmt::join(elements, ", "));
     return "  set " + set_name(ingress, is_ipv6) + " { type " +
            (is_ipv6 ? "ipv6_addr" : "ipv4_addr") + "; flags interval;" + list + " }\n";
   }

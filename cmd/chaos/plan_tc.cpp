@@ -1,8 +1,8 @@
 #include "cmd/chaos/plan.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
-#include <array>
-#include <charconv>
 #include <initializer_list>
 
 namespace graftd::chaos {
@@ -24,19 +24,13 @@ std::string alternate_handle(const Qdisc& root, const HandlePair& handles) {
   return std::string(root.handle == handles.first ? handles.second : handles.first);
 }
 
-std::string format_hex(std::size_t value) {
-  std::array<char, 16> digits{};
-  const auto [end, error] = std::to_chars(digits.data(), digits.data() + digits.size(), value, 16);
-  return {digits.data(), error == std::errc() ? end : digits.data()};
-}
-
 // Returns the handle of the netem qdisc of the fault at `position` in the tree `prio_handle`.
 std::string band_handle(const std::string& prio_handle, std::size_t position) {
   const bool first_tree = prio_handle == prio_handles.first;
   if (position == 0) {
     return first_tree ? "6a14:" : "6a15:";
   }
-  return format_hex((first_tree ? 0x6a30U : 0x6a40U) + position) + ":";
+  return fmt::format("{:x}:", (first_tree ? 0x6a30U : 0x6a40U) + position);
 }
 
 void append(Args& args, const Args& extra) { args.insert(args.end(), extra.begin(), extra.end()); }
@@ -206,7 +200,7 @@ std::vector<Fault> egress_faults(const std::vector<Fault>& active,
 
 std::string band_class_id(const std::string& prio_handle, std::size_t position) {
   // Bands 1 to 3 carry the unaffected packets.
-  return prio_handle + format_hex(4 + position);
+  return fmt::format("{}{:x}", prio_handle, 4 + position);
 }
 
 std::vector<Step> add_egress_steps(const Fault& fault,

@@ -6,6 +6,8 @@
 #include "cmd/cli/parsing/usage_error.hpp"
 #include "core/text/number.hpp"
 
+#include <boost/algorithm/string/classification.hpp>
+#include <boost/algorithm/string/trim.hpp>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -49,8 +51,10 @@ std::string flag_value(const std::string& name,
                        std::string_view env_prefix = cli::default_env_prefix) {
   const std::vector<std::string>& argv = process.command_line;
   for (std::size_t i = 1; i < argv.size(); ++i) {
-    const std::size_t begin = std::min(argv[i].find_first_not_of('-'), argv[i].size());
-    const std::string flag = begin == 0 ? "" : argv[i].substr(begin);
+    if (!argv[i].starts_with('-')) {
+      continue;
+    }
+    const std::string flag = boost::trim_left_copy_if(argv[i], boost::is_any_of("-"));
     if (flag.starts_with(name + "=")) {
       return flag.substr(name.size() + 1);
     }

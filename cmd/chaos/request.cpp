@@ -25,13 +25,10 @@ std::vector<std::string> split_commas(const std::vector<std::string>& lists) {
     if (list.find_first_not_of(',') == std::string::npos) {
       throw cli::UsageError(fmt::format("the list \"{}\" names no peer", list));
     }
-    std::size_t begin = 0;
-    while (begin <= list.size()) {
-      const std::size_t comma = std::min(list.find(',', begin), list.size());
-      if (comma > begin) {
-        items.push_back(list.substr(begin, comma - begin));
+    for (const auto item : std::views::split(list, ',')) {
+      if (!item.empty()) {
+        items.emplace_back(std::string_view(item));
       }
-      begin = comma + 1;
     }
   }
   return items;

@@ -21,7 +21,6 @@
 #include <net/if.h>
 #include <netdb.h>
 #include <netinet/in.h>
-#include <random>
 #include <sstream>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -280,14 +279,6 @@ std::vector<Address> SystemHost::resolve(const std::string& name) {
   return addresses;
 }
 
-std::string SystemHost::random_id() {
-  constexpr std::string_view digits = "0123456789abcdef";
-  std::random_device random;
-  std::string id;
-  for (int i = 0; i < 4; ++i) {
-    id += digits[random() % digits.size()];
-  }
-  return id;
-}
+std::string SystemHost::random_id() { return fmt::format("{:04x}", cli::random_number() & 0xffff); }
 
 }  // namespace graftd::chaos

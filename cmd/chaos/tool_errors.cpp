@@ -1,5 +1,7 @@
 #include "cmd/chaos/tool_errors.hpp"
 
+#include <boost/algorithm/string/classification.hpp>
+#include <boost/algorithm/string/trim.hpp>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -105,8 +107,8 @@ struct Failure {
 };
 
 std::string first_line(const std::string& text) {
-  const std::size_t begin = text.find_first_not_of("\n ");
-  return begin == std::string::npos ? "" : text.substr(begin, text.find('\n', begin) - begin);
+  const std::string trimmed = boost::trim_left_copy_if(text, boost::is_any_of("\n "));
+  return trimmed.substr(0, trimmed.find('\n'));
 }
 
 std::string missing_module_message(const std::string& module) {

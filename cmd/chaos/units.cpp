@@ -14,6 +14,7 @@
 #include <cmath>
 #include <limits>
 #include <optional>
+#include <ranges>
 
 namespace graftd::chaos {
 namespace {
@@ -76,7 +77,7 @@ std::string time_arg(const Options& options, const std::string& text) {
   return options.seed_compatible && unit_supported ? text : time;
 }
 
-std::string percent_arg(const std::string& label, const std::string& text) {
+std::string percent_arg(std::string_view label, std::string_view text) {
   return format_tc_percent(parse_percent(label, text));
 }
 
@@ -127,11 +128,8 @@ Args delay_args(const Options& options) {
 
 Args loss_model_args(const std::string& name, const std::string& list, std::size_t max_count) {
   Args args = {"loss", name};
-  std::size_t begin = 0;
-  while (begin <= list.size()) {
-    const std::size_t comma = std::min(list.find(',', begin), list.size());
-    args.push_back(percent_arg("-" + name, list.substr(begin, comma - begin)));
-    begin = comma + 1;
+  for (const auto item : std::views::split(list, ',')) {
+    args.push_back(percent_arg("-" + name, std::string_view(item)));
   }
   if (args.size() > 2 + max_count) {
     throw cli::UsageError(fmt::format("-{} takes at most {} percentages", name, max_count));

@@ -2,6 +2,7 @@
 #include "cmd/cli/terminal/output.hpp"
 #include "cmd/client/subcommands.hpp"
 #include "core/base/overloaded.hpp"
+#include "core/text/ascii.hpp"
 #include "core/text/json_writer.hpp"
 #include "core/time/duration.hpp"
 #include "net/encoding/base64.hpp"
@@ -13,7 +14,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <functional>
 #include <iostream>
 #include <optional>
@@ -195,8 +195,7 @@ bool are_redis_options(const std::vector<std::string>& operands) {
   constexpr std::array<std::string_view, 4> options_without_value = {"nx", "xx", "get", "keepttl"};
   std::size_t pos = 0;
   while (pos < operands.size()) {
-    std::string word = operands[pos];
-    std::ranges::transform(word, word.begin(), [](unsigned char c) { return std::tolower(c); });
+    const std::string word = to_lower(operands[pos]);
     const bool has_number = pos + 1 < operands.size() && !operands[pos + 1].empty() &&
                             operands[pos + 1].find_first_not_of("0123456789") == std::string::npos;
     if (has_number && std::ranges::contains(options_with_number, word)) {

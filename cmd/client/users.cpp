@@ -6,6 +6,7 @@
 
 #include <boost/json.hpp>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <span>
 #include <sstream>
@@ -13,24 +14,25 @@
 namespace graftd::client {
 namespace {
 
-// Concatenates the strings in `list`, each preceded by a space and `prefix`.
-std::string join_with_prefix(const boost::json::value& list, const std::string& prefix = "") {
-  std::string text;
+// Returns the strings in `list`, each preceded by `prefix`.
+std::vector<std::string> words_of(const boost::json::value& list, const std::string& prefix = "") {
+  std::vector<std::string> words;
   for (const boost::json::value& item : list.as_array()) {
-    text += fmt::format(" {}{}", prefix, std::string(item.as_string()));
+    words.push_back(prefix + std::string(item.as_string()));
   }
-  return text;
+  return words;
 }
 
-// Removes the leading space from a result of join_with_prefix(), or returns "-" if it is empty.
-std::string or_dash(const std::string& joined) { return joined.empty() ? "-" : joined.substr(1); }
+std::string words_or_dash(const std::vector<std::string>& words) {
+  return words.empty() ? "-" : fmt::to_string(fmt::join(words, " "));
+}
 
 std::string format_users(const boost::json::value& body) {
   std::vector<cli::Row> rows = {{"USER", "PASSWORD", "ROLES"}};
   for (const boost::json::value& user : body.at("users").as_array()) {
     rows.push_back({cli::field_text(user, "name"),
                     user.at("has_password").as_bool() ? "yes" : "no",
-                    or_dash(join_with_prefix(user.at("roles")))});
+                    words_or_dash(words_of(user.at("roles")))});
   }
   return cli::format_table(rows);
 }
@@ -57,7 +59,7 @@ std::string format_tokens(const boost::json::value& body) {
 // Returns the name of the nested command that was given, or of the first one (list) if there is
 // none. Throws cli::UsageError if the number of operands is wrong.
 std::string validate_action(const Context& context, const cli::CommandSpec& spec) {
-  std::string usage;
+  std::vector<std::string> usages;
   for (const cli::CommandSpec& action : spec.commands) {
     const std::size_t count_min = action.operands.empty() ? 1 : 2;
     const std::size_t count = context.operands.size();
@@ -66,13 +68,10 @@ std::string validate_action(const Context& context, const cli::CommandSpec& spec
     if (count == 0 || (count_matches && action.name == context.operands.front())) {
       return action.name;
     }
-    if (!usage.empty()) {
-      usage += ", ";
-    }
-    usage += action.name + (count_min == 1 ? "" : " ") + action.operands;
+    usages.push_back(action.name + (count_min == 1 ? "" : " ") + action.operands);
   }
-  throw cli::UsageError(
-      fmt::format("wrong number of arguments; {} takes one of: {}", spec.name, usage));
+  throw cli::UsageError(fmt::format(
+      "wrong number of arguments; {} takes one of: {}", spec.name, fmt::join(usages, ", ")));
 }
 
 // Splits the operands at commas: "a,b" and "c" become ["a","b","c"].
@@ -185,11 +184,13 @@ cli::CommandSpec remove_spec(const char* summary) {
 }  // namespace
 
 std::string format_permissions(const boost::json::value& object) {
-  const bool has_ranges = !object.at("ranges").as_array().empty();
-  return or_dash(join_with_prefix(object.at("read"), "read=") +
-                 join_with_prefix(object.at("write"), "write=") +
-                 join_with_prefix(object.at("permissions")) +
-                 (has_ranges ? " (more with -o json)" : ""));
+  std::vector<std::string> words = words_of(object.at("read"), "read=");
+  words.append_range(words_of(object.at("write"), "write="));
+  words.append_range(words_of(object.at("permissions")));
+  if (!object.at("ranges").as_array().empty()) {
+    words.emplace_back("(more with -o json)");
+  }
+  return words_or_dash(words);
 }
 
 Subcommand user_subcommand() {

@@ -2,6 +2,7 @@
 
 #include "cmd/cli/parsing/config_file.hpp"
 #include "cmd/cli/parsing/usage_error.hpp"
+#include "core/text/ascii.hpp"
 #include "store/files/read_file.hpp"
 
 #include <fmt/format.h>
@@ -24,7 +25,7 @@ std::map<std::string, YAML::Node> entries_of(const YAML::Node& mapping, const st
     throw cli::UsageError(origin + " must consist of `key: value` lines");
   }
   for (const auto& entry : mapping) {
-    const std::string key = to_lowercase(entry.first.Scalar());
+    const std::string key = to_lower(entry.first.Scalar());
     entries.erase(key);  // An assignment would modify the earlier node and its aliases.
     entries.emplace(key, entry.second);
   }
@@ -34,7 +35,7 @@ std::map<std::string, YAML::Node> entries_of(const YAML::Node& mapping, const st
       throw cli::UsageError(origin + " merges more than one mapping; write out the keys");
     }
     for (const auto& entry : merged) {
-      entries.emplace(to_lowercase(entry.first.Scalar()), entry.second);
+      entries.emplace(to_lower(entry.first.Scalar()), entry.second);
     }
   }
   return entries;

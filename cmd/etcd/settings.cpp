@@ -2,6 +2,7 @@
 
 #include "cmd/cli/parsing/flag_values.hpp"
 #include "cmd/cli/parsing/usage_error.hpp"
+#include "core/text/ascii.hpp"
 #include "core/text/number.hpp"
 #include "core/time/duration.hpp"
 
@@ -19,7 +20,7 @@ namespace {
 constexpr std::string_view variable_prefix = "ETCD_";
 
 bool parse_boolean(const std::string& origin, const std::string& text) {
-  const std::string word = to_lowercase(text);
+  const std::string word = to_lower(text);
   const bool is_true = word == "true" || word == "t" || word == "1";
   if (!is_true && word != "false" && word != "f" && word != "0") {
     throw cli::UsageError(fmt::format("{}: \"{}\" is neither true nor false", origin, text));
@@ -114,7 +115,7 @@ void Settings::set_feature_gates(const std::string& origin) {
 }
 
 std::optional<std::int64_t> parse_go_integer(const std::string& text) {
-  std::string lowercase = to_lowercase(text);
+  std::string lowercase = to_lower(text);
   std::erase(lowercase, '_');
   std::string_view digits = lowercase;
   const bool is_negative = digits.starts_with('-');
@@ -196,7 +197,7 @@ void read_environment(const std::vector<std::string>& names,
     if (!variable.starts_with(variable_prefix) || value.empty()) {
       continue;
     }
-    std::string name = to_lowercase(variable.substr(variable_prefix.size()));
+    std::string name = to_lower(variable.substr(variable_prefix.size()));
     std::ranges::replace(name, '_', '-');
     const Flag* flag = find_flag(name);
     // Many images set ETCD_VERSION to the version that they contain.
@@ -212,15 +213,6 @@ void read_environment(const std::vector<std::string>& names,
       settings.set(*flag, value, variable);
     }
   }
-}
-
-std::string to_lowercase(std::string text) {
-  for (char& c : text) {
-    if (c >= 'A' && c <= 'Z') {
-      c = static_cast<char>(c - 'A' + 'a');
-    }
-  }
-  return text;
 }
 
 }  // namespace graftd::etcdmain

@@ -62,7 +62,4 @@ void read_environment(const std::vector<std::string>& names,
                       const cli::Environment& environment,
                       Settings& settings);
 
-// Returns `text` with its ASCII letters in lowercase.
-std::string to_lowercase(std::string text);
-
 }  // namespace graftd::etcdmain

@@ -10,6 +10,7 @@
 #include "cmd/node/options/limits.hpp"
 #include "cmd/node/options/sizing.hpp"
 #include "core/kv/quota/quota.hpp"
+#include "core/text/ascii.hpp"
 #include "net/auth/access_rules.hpp"
 #include "net/tls/files.hpp"
 #include "store/data_directory.hpp"
@@ -369,7 +370,7 @@ void set_compaction(const Settings& settings, replica::Options& options) {
 void set_observability(const Settings& settings, node::Options& options) {
   using logging::Level;
   options.log_level = cli::parse_choice<Level>("--log-level",
-                                               to_lowercase(settings.log_level),
+                                               to_lower(settings.log_level),
                                                {{"debug", Level::debug},
                                                 {"info", Level::info},
                                                 {"warn", Level::warn},
@@ -421,7 +422,7 @@ void reject_bitnami_variables(const Settings& settings,
                       variable));
     }
   }
-  const std::string restores = to_lowercase(environment("ETCD_START_FROM_SNAPSHOT").value_or(""));
+  const std::string restores = to_lower(environment("ETCD_START_FROM_SNAPSHOT").value_or(""));
   if ((restores == "yes" || restores == "true" || restores == "1") && !has_data(settings)) {
     throw cli::UsageError(
         fmt::format("ETCD_START_FROM_SNAPSHOT is not supported: only Bitnami's scripts act on it, "

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <ranges>
 
 namespace graftd::help {
 namespace {
@@ -136,11 +137,9 @@ class Completer {
     if (!choices.contains('|')) {
       return;
     }
-    for (std::size_t begin = 0; begin <= choices.size();) {
-      const std::size_t end = std::min(choices.find('|', begin), choices.size());
+    for (const auto choice : std::views::split(choices, '|')) {
       candidates_.push_back(
-          {.word = prefix + choices.substr(begin, end - begin), .description = {}});
-      begin = end + 1;
+          {.word = prefix + std::string(choice.begin(), choice.end()), .description = {}});
     }
   }
 

@@ -6,11 +6,15 @@
 #include "core/text/number.hpp"
 #include "core/time/time_format.hpp"
 
+#include <boost/algorithm/string/case_conv.hpp>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
-#include <algorithm>
 #include <ctime>
+#include <locale>
 #include <optional>
+#include <sstream>
+#include <vector>
 
 namespace graftd::help {
 namespace {
@@ -52,29 +56,23 @@ std::string escape_control_lines(const std::string& lines) {
 
 // Formats each line of `text` as a roff paragraph.
 std::string paragraphs(const std::string& text) {
-  std::string result;
-  for (std::size_t begin = 0; begin < text.size();) {
-    const std::size_t end = std::min(text.find('\n', begin), text.size());
-    result += result.empty() ? "" : ".PP\n";
-    result += escape_control_lines(
-        cli::wrap_text(escape_roff(text.substr(begin, end - begin)), 0, line_width));
-    begin = end + 1;
+  std::vector<std::string> wrapped;
+  std::istringstream lines(text);
+  for (std::string line; std::getline(lines, line);) {
+    wrapped.push_back(escape_control_lines(cli::wrap_text(escape_roff(line), 0, line_width)));
   }
-  return result;
+  return fmt::to_string(fmt::join(wrapped, ".PP\n"));
 }
 
-std::string to_upper(std::string text) {
-  std::ranges::transform(text, text.begin(), [](char c) {
-    return c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
-  });
-  return text;
+std::string to_upper(const std::string& text) {
+  return boost::to_upper_copy(text, std::locale::classic());
 }
 
 std::string heading(const std::string& title) { return fmt::format(".SH {}\n", to_upper(title)); }
 
 std::string to_sentence(std::string phrase) {
-  if (!phrase.empty() && phrase[0] >= 'a' && phrase[0] <= 'z') {
-    phrase[0] = static_cast<char>(phrase[0] - 'a' + 'A');
+  if (!phrase.empty()) {
+    phrase[0] = std::toupper(phrase[0], std::locale::classic());
   }
   return phrase + ".";
 }
@@ -97,10 +95,7 @@ std::string literal_block(const std::string& lines) {
 }
 
 std::string aliases_paragraph(const cli::CommandSpec& command) {
-  std::string names;
-  for (const std::string& alias : command.aliases) {
-    names += (names.empty() ? "" : ", ") + alias;
-  }
+  const std::string names = fmt::to_string(fmt::join(command.aliases, ", "));
   return names.empty() ? "" : fmt::format(".PP\nAliases: {}.\n", escape_roff(names));
 }
 
@@ -139,10 +134,10 @@ std::string program_entries(const cli::Command& graftd) {
 }
 
 std::string see_also_entries(const cli::Command& graftd, const std::string& page) {
-  std::string text;
+  std::vector<std::string> references;
   const auto add_reference = [&](const std::string& name) {
     if (name != page) {
-      text += fmt::format("{}{} (1)", text.empty() ? "" : ",\n", ".BR " + escape_roff(name));
+      references.push_back(fmt::format(".BR {} (1)", escape_roff(name)));
     }
   };
   add_reference("graftd");
@@ -151,7 +146,7 @@ std::string see_also_entries(const cli::Command& graftd, const std::string& page
       add_reference("graftd-" + program->name());
     }
   }
-  return text + "\n";
+  return fmt::format("{}\n", fmt::join(references, ",\n"));
 }
 
 }  // namespace

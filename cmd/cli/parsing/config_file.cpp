@@ -5,19 +5,17 @@
 #include "net/encoding/text.hpp"
 #include "store/files/read_file.hpp"
 
+#include <boost/algorithm/string/classification.hpp>
+#include <boost/algorithm/string/trim.hpp>
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <ranges>
 
 namespace graftd::cli {
 namespace {
 
 std::string trim(const std::string& text) {
-  constexpr const char* spaces = " \t\r";
-  const std::size_t begin = text.find_first_not_of(spaces);
-  return begin == std::string::npos ? ""
-                                    : text.substr(begin, text.find_last_not_of(spaces) - begin + 1);
+  return boost::trim_copy_if(text, boost::is_any_of(" \t\r"));
 }
 
 // Removes a trailing comment. A '#' begins one only at the start of a word and outside quotes,
@@ -58,7 +56,7 @@ Setting parse_line(const std::string& line, const std::string& location) {
                     location,
                     truncate_utf8(line, quoted_bytes_max)));
   }
-  return {.name = name.substr(std::min(name.find_first_not_of('-'), name.size())),
+  return {.name = boost::trim_left_copy_if(name, boost::is_any_of("-")),
           .value = value,
           .location = location};
 }

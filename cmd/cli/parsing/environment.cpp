@@ -1,6 +1,10 @@
 #include "cmd/cli/parsing/environment.hpp"
 
+#include <boost/algorithm/string/case_conv.hpp>
+
+#include <algorithm>
 #include <cstdlib>
+#include <locale>
 #include <unistd.h>
 
 namespace graftd::cli {
@@ -14,17 +18,9 @@ std::optional<std::string> process_environment(const std::string& name) {
 std::optional<std::string> empty_environment(const std::string&) { return std::nullopt; }
 
 std::string env_var_for_flag(std::string_view flag, std::string_view prefix) {
-  std::string name(prefix);
-  for (const char c : flag) {
-    if (c == '-') {
-      name += '_';
-    } else if (c >= 'a' && c <= 'z') {
-      name += static_cast<char>(c - 'a' + 'A');
-    } else {
-      name += c;
-    }
-  }
-  return name;
+  std::string name = boost::to_upper_copy(std::string(flag), std::locale::classic());
+  std::ranges::replace(name, '-', '_');
+  return std::string(prefix) + name;
 }
 
 bool is_flag_value(std::string_view value) {

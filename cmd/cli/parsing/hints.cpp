@@ -3,10 +3,14 @@
 #include "cmd/cli/parsing/command.hpp"
 #include "core/text/ascii.hpp"
 
+#include <boost/algorithm/string/classification.hpp>
+#include <boost/algorithm/string/trim.hpp>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <array>
+#include <ranges>
 #include <string_view>
 
 namespace graftd::cli {
@@ -32,15 +36,13 @@ const Command* similar_command(const Command& command, const std::string& word) 
 
 // Returns "put, get and del".
 std::string command_names(const Command& command, const std::string& conjunction) {
-  const std::vector<const Command*> commands = command.commands();
-  std::string names;
-  for (const Command* subcommand : commands) {
-    if (!names.empty()) {
-      names += subcommand == commands.back() ? fmt::format(" {} ", conjunction) : ", ";
-    }
-    names += subcommand->name();
+  const auto names =
+      command.commands() | std::views::transform(&Command::name) | std::ranges::to<std::vector>();
+  if (names.size() < 2) {
+    return fmt::to_string(fmt::join(names, ""));
   }
-  return names;
+  return fmt::format(
+      "{} {} {}", fmt::join(names.begin(), names.end() - 1, ", "), conjunction, names.back());
 }
 
 // Returns the number of insertions, deletions, substitutions and transpositions of adjacent letters
@@ -111,7 +113,7 @@ std::string similar_flag(const Command& command, const std::string& name) {
 
 std::string unknown_flag_message(const Command& command, const std::string& argument) {
   const std::string typed = argument.substr(0, argument.find('='));
-  const std::string name = typed.substr(std::min(typed.find_first_not_of('-'), typed.size()));
+  const std::string name = boost::trim_left_copy_if(typed, boost::is_any_of("-"));
   const std::string error = fmt::format("unknown flag {}; ", typed);
   if (command.parent() == nullptr && !command.commands().empty()) {
     return error + "flags follow the command, as in `graftd node -id node0 ~/node0`";

@@ -4,11 +4,14 @@
 #include "net/encoding/base64.hpp"
 #include "net/encoding/json_text.hpp"
 
+#include <boost/algorithm/string/classification.hpp>
+#include <boost/algorithm/string/trim.hpp>
 #include <boost/json.hpp>
 
 #include <algorithm>
 #include <array>
 #include <cstdint>
+#include <ranges>
 
 namespace graftd::cli {
 
@@ -27,7 +30,7 @@ std::string format_table(std::vector<Row> rows) {
       const bool is_last = i + 1 == row.size();
       text += row[i] + (is_last ? "" : std::string(widths[i] - row[i].size() + 2, ' '));
     }
-    text.erase(text.find_last_not_of(' ') + 1);
+    boost::trim_right_if(text, boost::is_any_of(" "));
     text += "\n";
   }
   return text;
@@ -38,12 +41,9 @@ std::string format_table(const Streams& streams,
                          const std::vector<std::optional<Color>>& colors) {
   const std::string lines = format_table(rows);
   std::string text;
-  std::size_t begin = 0;
-  for (const std::optional<Color>& color : colors) {
-    const std::size_t end = lines.find('\n', begin);
-    const std::string line = lines.substr(begin, end - begin);
+  for (const auto& [color, piece] : std::views::zip(colors, std::views::split(lines, '\n'))) {
+    const std::string line(piece.begin(), piece.end());
     text += (color ? colorize(streams, *color, line) : line) + "\n";
-    begin = end + 1;
   }
   return text;
 }
