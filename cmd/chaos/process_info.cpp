@@ -229,11 +229,7 @@ std::string configured_name(const ProcessInfo& process) {
 }
 
 bool was_started_with_chaos(std::int64_t pid, std::uint64_t start_time) {
-  try {
-    return cli::parse_boolean_flag("-chaos", initial_chaos_value(pid, start_time));
-  } catch (const cli::UsageError&) {
-    return false;
-  }
+  return cli::parse_boolean(initial_chaos_value(pid, start_time)).value_or(false);
 }
 
 std::vector<std::int64_t> listening_pids(const std::vector<Address>& addresses,

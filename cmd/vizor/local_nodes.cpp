@@ -3,7 +3,6 @@
 #include "cmd/chaos/chaos.hpp"
 #include "cmd/chaos/system_host.hpp"
 #include "cmd/cli/parsing/flag_values.hpp"
-#include "cmd/cli/parsing/usage_error.hpp"
 #include "cmd/cli/system/system_info.hpp"
 #include "core/text/host_port.hpp"
 #include "core/text/number.hpp"
@@ -43,16 +42,14 @@ bool belongs_to_this_user(std::int64_t pid) {
 std::optional<HostPort> client_address_of(const chaos::ProcessInfo& process) {
   constexpr std::uint16_t default_port = 11000;
   const std::string text = chaos::setting_of("haddr", process);
-  try {
-    HostPort address =
-        cli::parse_address_flag("-haddr", text.empty() ? "127.0.0.1" : text, default_port);
-    if (address.host == "0.0.0.0" || address.host == "::") {
-      address.host = "127.0.0.1";
-    }
-    return address;
-  } catch (const cli::UsageError&) {
+  auto address = cli::parse_address_or_port(text.empty() ? "127.0.0.1" : text, default_port);
+  if (!address) {
     return std::nullopt;
   }
+  if (address->host == "0.0.0.0" || address->host == "::") {
+    address->host = "127.0.0.1";
+  }
+  return *address;
 }
 
 bool is_only_listener(std::int64_t pid, const HostPort& address) {

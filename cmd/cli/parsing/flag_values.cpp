@@ -2,18 +2,58 @@
 
 #include "core/text/ascii.hpp"
 #include "core/text/byte_size.hpp"
+#include "core/text/number.hpp"
 #include "core/time/timestamp.hpp"
 #include "net/loop/clock.hpp"
 
+#include <boost/algorithm/string/classification.hpp>
+#include <boost/algorithm/string/predicate.hpp>
+#include <boost/algorithm/string/split.hpp>
+#include <boost/algorithm/string/trim.hpp>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <array>
-#include <charconv>
+#include <locale>
 #include <optional>
+#include <ranges>
 
 namespace graftd::cli {
 namespace {
+
+constexpr const char* list_whitespace = " \t\r\n";
+
+struct SizeUnit {
+  std::string_view name;
+  int shift;  // The unit is 1 << shift bytes.
+};
+
+constexpr std::array<SizeUnit, 3> size_units = {{{"KiB", 10}, {"MiB", 20}, {"GiB", 30}}};
+
+bool has_only_digits(std::string_view text) {
+  return !text.empty() && std::ranges::all_of(text, is_digit);
+}
+
+std::optional<std::uint64_t> parse_between(std::string_view text,
+                                           std::uint64_t min,
+                                           std::uint64_t max) {
+  const auto number = parse_number<std::uint64_t>(text);
+  if (!number || *number < min || *number > max) {
+    return std::nullopt;
+  }
+  return *number;
+}
+
+// Returns the items between `separators`, including empty ones, without surrounding whitespace.
+std::vector<std::string> list_items(std::string_view text, const char* separators) {
+  std::vector<std::string> items;
+  boost::split(items, text, boost::is_any_of(separators));
+  for (std::string& item : items) {
+    boost::trim_if(item, boost::is_any_of(list_whitespace));
+  }
+  return items;
+}
 
 std::string describe_duration_error(DurationError error) {
   switch (error) {
@@ -39,114 +79,84 @@ std::string describe_duration_error(DurationError error) {
 // one may mean milliseconds or seconds.
 std::string suggest_unit(std::string_view number) {
   constexpr std::size_t seconds_digits_max = 2;
-  const std::string text(number);
-  const std::size_t digits = std::min(text.find('.'), text.size());
-  return digits <= seconds_digits_max
-             ? text + "s for seconds"
-             : fmt::format("{}ms for milliseconds, or {}s for seconds", text, text);
-}
-
-// Returns the digits of "11000" or ":11000", and an empty string for any other form. A host name
-// never consists of digits only.
-std::string_view bare_port(std::string_view text) {
-  text.remove_prefix(text.starts_with(':') ? 1 : 0);
-  return text.find_first_not_of("0123456789") == std::string_view::npos ? text : "";
-}
-
-[[noreturn]] void throw_bad_address(std::string_view flag, const std::string& message) {
-  throw UsageError(fmt::format("{}: {}", flag, message));
-}
-
-constexpr std::string_view list_separators = ",;";
-constexpr std::string_view whitespace = " \t\r\n";
-
-std::string_view trim_whitespace(std::string_view text) {
-  const std::size_t begin = std::min(text.find_first_not_of(whitespace), text.size());
-  text.remove_prefix(begin);
-  return text.substr(0, text.find_last_not_of(whitespace) + 1);
-}
-
-// Returns the supported unit that a suffix such as "GB", "g" or " GiB" probably means, or an empty
-// string.
-std::string_view suggest_size_unit(std::string_view text) {
-  constexpr std::array<std::pair<char, std::string_view>, 3> units = {
-      {{'k', "KiB"}, {'m', "MiB"}, {'g', "GiB"}}};
-  const std::size_t letter_pos = text.find_first_not_of(' ');
-  const std::string suffix =
-      to_lower(std::string(text.substr(std::min(letter_pos + 1, text.size()))));
-  const bool is_unit =
-      letter_pos != std::string_view::npos && (suffix.empty() || suffix == "b" || suffix == "ib");
-  for (const auto& [initial, unit] : units) {
-    if (is_unit && (text[letter_pos] | 0x20) == initial) {
-      return unit;
-    }
+  const std::string_view whole_part = number.substr(0, number.find('.'));
+  if (whole_part.size() <= seconds_digits_max) {
+    return fmt::format("{}s for seconds", number);
   }
-  return {};
+  return fmt::format("{0}ms for milliseconds, or {0}s for seconds", number);
 }
 
+// Throws UsageError if `text` is a number with a unit such as "GB" or "g", which probably means one
+// of size_units.
 void reject_unsupported_unit(const std::string& flag, const std::string& text) {
-  const std::size_t digits_end = std::min(text.find_first_not_of("0123456789"), text.size());
-  const std::string_view unit = suggest_size_unit(std::string_view(text).substr(digits_end));
-  if (digits_end > 0 && !unit.empty()) {
-    throw UsageError(fmt::format("{}: \"{}\" has an unsupported unit; write {}{}",
-                                 flag,
-                                 text,
-                                 text.substr(0, digits_end),
-                                 unit));
+  const std::string number(text.begin(), std::ranges::find_if_not(text, is_digit));
+  const std::string suffix =
+      to_lower(boost::trim_left_copy_if(text.substr(number.size()), boost::is_any_of(" ")));
+  for (const SizeUnit& unit : size_units) {
+    const std::string initial{to_lower(unit.name.front())};
+    if (!number.empty() && (suffix == initial || suffix == initial + "b")) {
+      throw UsageError(fmt::format(
+          "{}: \"{}\" has an unsupported unit; write {}{}", flag, text, number, unit.name));
+    }
   }
 }
 
 }  // namespace
 
+std::expected<HostPort, AddressError> parse_address_or_port(std::string_view text,
+                                                            std::uint16_t default_port,
+                                                            std::string_view default_host) {
+  // A host name never consists of digits only.
+  const std::string_view digits = text.substr(text.starts_with(':') ? 1 : 0);
+  if (!has_only_digits(digits)) {
+    return parse_endpoint(text, default_port);
+  }
+  const auto port = parse_number<std::uint16_t>(digits);
+  if (!port || *port == 0) {
+    return std::unexpected(AddressError{fmt::format("\"{}\" is not a port from 1 to 65535", text)});
+  }
+  return HostPort{std::string(default_host), *port};
+}
+
 HostPort parse_address_flag(std::string_view flag,
                             std::string_view text,
                             std::uint16_t default_port,
                             std::string_view default_host) {
-  const std::string quoted = fmt::format("\"{}\"", text);
-  const std::string_view port = bare_port(text);
-  const std::string with_dummy_host = "host:" + std::string(port);
-  auto parsed = parse_endpoint(port.empty() ? text : with_dummy_host, default_port);
-  if (!parsed) {
-    throw_bad_address(
-        flag, port.empty() ? parsed.error().message : quoted + " is not a port from 1 to 65535");
+  const auto address = parse_address_or_port(text, default_port, default_host);
+  if (!address) {
+    throw UsageError(fmt::format("{}: {}", flag, address.error().message));
   }
-  HostPort address = *std::move(parsed);
-  if (!port.empty()) {
-    address.host = default_host;
-  }
-  return address;
+  return *address;
 }
 
 std::vector<HostPort> parse_endpoints(std::string_view flag,
                                       std::string_view text,
                                       std::uint16_t default_port) {
+  std::vector<std::string> items = list_items(text, ",;");
+  if (items.size() > 1 && items.back().empty()) {
+    items.pop_back();  // The list ends with a separator.
+  }
   std::vector<HostPort> endpoints;
-  for (std::string_view remaining = trim_whitespace(text);
-       !remaining.empty() || endpoints.empty();) {
-    const std::size_t end = std::min(remaining.find_first_of(list_separators), remaining.size());
-    std::string_view item = trim_whitespace(remaining.substr(0, end));
+  for (const std::string& item : items) {
+    // An empty item may be an unset shell variable, as in "$A,$B".
     if (item.empty()) {
-      throw_bad_address(
-          flag,
-          fmt::format("\"{}\" has an empty address; write the list as node0:11000,node1:11000",
+      throw UsageError(
+          fmt::format("{}: \"{}\" has an empty address; write the list as node0:11000,node1:11000",
+                      flag,
                       text));
     }
-    while (!item.empty()) {
-      const std::size_t blank = std::min(item.find_first_of(whitespace), item.size());
-      endpoints.push_back(parse_address_flag(flag, item.substr(0, blank), default_port));
-      item = trim_whitespace(item.substr(blank));
+    for (const std::string& word : list_items(item, list_whitespace)) {
+      if (!word.empty()) {
+        endpoints.push_back(parse_address_flag(flag, word, default_port));
+      }
     }
-    remaining = trim_whitespace(remaining.substr(std::min(end + 1, remaining.size())));
   }
   return endpoints;
 }
 
 std::string format_endpoints(const std::vector<HostPort>& endpoints) {
-  std::string text;
-  for (const HostPort& endpoint : endpoints) {
-    text += (text.empty() ? "" : ",") + to_string(endpoint);
-  }
-  return text;
+  const auto to_text = [](const HostPort& endpoint) { return to_string(endpoint); };
+  return fmt::to_string(fmt::join(endpoints | std::views::transform(to_text), ","));
 }
 
 net::ListenAddress parse_listen_address_flag(std::string_view flag, std::string_view text) {
@@ -159,25 +169,29 @@ net::ListenAddress parse_listen_address_flag(std::string_view flag, std::string_
   return listen;
 }
 
-bool parse_boolean_flag(std::string_view flag, std::string_view text) {
+std::optional<bool> parse_boolean(std::string_view text) {
   const std::string word = to_lower(std::string(text));
-  const bool is_true = word == "1" || word == "true" || word == "yes" || word == "on";
-  if (!is_true && word != "0" && word != "false" && word != "no" && word != "off") {
+  if (word == "1" || word == "true" || word == "yes" || word == "on") {
+    return true;
+  }
+  if (word == "0" || word == "false" || word == "no" || word == "off") {
+    return false;
+  }
+  return std::nullopt;
+}
+
+bool parse_boolean_flag(std::string_view flag, std::string_view text) {
+  const std::optional<bool> value = parse_boolean(text);
+  if (!value.has_value()) {
     throw UsageError(
         fmt::format("{} takes a boolean: \"{}\" is neither true nor false", flag, text));
   }
-  return is_true;
+  return *value;
 }
 
 std::vector<std::string> split_list(std::string_view text) {
-  constexpr std::string_view skipped = ", \t\r\n";
-  std::vector<std::string> items;
-  std::size_t begin = text.find_first_not_of(skipped);
-  while (begin != std::string_view::npos) {
-    const std::size_t comma = text.find(',', begin);
-    items.emplace_back(text.substr(begin, text.find_last_not_of(skipped, comma) + 1 - begin));
-    begin = text.find_first_not_of(skipped, comma);
-  }
+  std::vector<std::string> items = list_items(text, ",");
+  std::erase(items, "");
   return items;
 }
 
@@ -213,45 +227,43 @@ std::uint64_t parse_size(const std::string& flag,
                          const std::string& text,
                          std::uint64_t max,
                          std::uint64_t min) {
-  constexpr std::array<std::pair<std::string_view, int>, 3> units = {
-      {{"kib", 10}, {"mib", 20}, {"gib", 30}}};
-  for (const auto& [unit, shift] : units) {
-    if (to_lower(text).ends_with(unit)) {
-      const std::string number = text.substr(0, text.size() - unit.size());
-      try {
-        return parse_count(flag, number, max >> shift, ((min - 1) >> shift) + 1) << shift;
-      } catch (const UsageError&) {
-        throw UsageError(
-            fmt::format("{}: \"{}\" is not a valid size; use a whole number with KiB, MiB or GiB, "
-                        "from {} to {}",
-                        flag,
-                        text,
-                        format_bytes(std::max<std::uint64_t>(min, 1 << 10)),
-                        format_bytes(max)));
-      }
-    }
+  const auto unit = std::ranges::find_if(size_units, [&](const SizeUnit& candidate) {
+    return boost::iends_with(text, candidate.name, std::locale::classic());
+  });
+  if (unit == size_units.end()) {
+    reject_unsupported_unit(flag, text);
+    return parse_count(flag, text, max, min);
   }
-  reject_unsupported_unit(flag, text);
-  return parse_count(flag, text, max, min);
+  const std::uint64_t count_min = ((min - 1) >> unit->shift) + 1;  // Rounds up.
+  const std::optional<std::uint64_t> count =
+      parse_between(text.substr(0, text.size() - unit->name.size()), count_min, max >> unit->shift);
+  if (!count) {
+    throw UsageError(
+        fmt::format("{}: \"{}\" is not a valid size; use a whole number with KiB, MiB or GiB, "
+                    "from {} to {}",
+                    flag,
+                    text,
+                    format_bytes(std::max<std::uint64_t>(min, 1 << 10)),
+                    format_bytes(max)));
+  }
+  return *count << unit->shift;
 }
 
 std::uint64_t parse_count(const std::string& flag,
                           const std::string& text,
                           std::uint64_t max,
                           std::uint64_t min) {
-  std::uint64_t value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (text.empty() || error != std::errc() || end != text.data() + text.size() || value < min ||
-      value > max) {
+  const std::optional<std::uint64_t> count = parse_between(text, min, max);
+  if (!count) {
     throw UsageError(
         fmt::format("{}: \"{}\" is not a number between {} and {}", flag, text, min, max));
   }
-  return value;
+  return *count;
 }
 
 When parse_when(const std::string& flag, const std::string& text) {
   using std::chrono::duration_cast, std::chrono::nanoseconds;
-  if (!text.empty() && text.find_first_not_of("0123456789") == std::string::npos) {
+  if (has_only_digits(text)) {
     return {.revision = Revision{parse_count(flag, text, json_safe_limit)}};
   }
   if (const auto ago = parse_duration(text)) {

@@ -8,18 +8,21 @@
 #include "net/sockets/listener.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <chrono>
 #include <cstdint>
+#include <expected>
 #include <initializer_list>
+#include <optional>
+#include <ranges>
 #include <string>
 #include <string_view>
 #include <utility>
-#include <variant>
 #include <vector>
 
-// Parsers for the values of flags. On invalid input each throws UsageError with a message that
-// begins with `flag`, the name of the flag including its dash.
+// Parsers for the values of flags. Those that take `flag`, the name of the flag including its dash,
+// reject invalid input by throwing UsageError with a message that begins with that name.
 namespace graftd::cli {
 
 // Returns the value that `choices` pairs with the name `text`. If there is none, throws a
@@ -28,19 +31,21 @@ template <class Choice>
 Choice parse_choice(std::string_view flag,
                     std::string_view text,
                     std::initializer_list<std::pair<std::string_view, Choice>> choices) {
-  std::string names;
   for (const auto& [name, choice] : choices) {
     if (name == text) {
       return choice;
     }
-    names += (names.empty() ? "" : ", ") + std::string(name);
   }
-  throw UsageError(fmt::format("{}: \"{}\" is not one of {}", flag, text, names));
+  throw UsageError(fmt::format(
+      "{}: \"{}\" is not one of {}", flag, text, fmt::join(choices | std::views::keys, ", ")));
 }
 
-// Parses the value of `flag` as HOST, HOST:PORT or an HTTP URL (see parse_endpoint() in
-// core/text/host_port.hpp). A missing port is `default_port`, and a port alone ("11000" or
-// ":11000") gets `default_host`. Throws UsageError if `text` is not a valid address.
+// Parses HOST, HOST:PORT or an HTTP URL (see parse_endpoint() in core/text/host_port.hpp). A
+// missing port is `default_port`, and a port alone ("11000" or ":11000") gets `default_host`.
+std::expected<HostPort, AddressError> parse_address_or_port(
+    std::string_view text, std::uint16_t default_port, std::string_view default_host = "127.0.0.1");
+
+// Parses the value of `flag` with parse_address_or_port(). Throws UsageError if it is invalid.
 HostPort parse_address_flag(std::string_view flag,
                             std::string_view text,
                             std::uint16_t default_port,
@@ -59,8 +64,10 @@ std::string format_endpoints(const std::vector<HostPort>& endpoints);
 // Parses the value of `flag` with net::parse_listen_address(). Throws UsageError if it is invalid.
 net::ListenAddress parse_listen_address_flag(std::string_view flag, std::string_view text);
 
-// Parses the value of `flag` as 1, true, yes or on, or their opposites, in any case. Throws
-// UsageError otherwise.
+// Parses 1, true, yes or on, or their opposites, in any case. Returns nullopt for any other text.
+std::optional<bool> parse_boolean(std::string_view text);
+
+// Parses the value of `flag` with parse_boolean(). Throws UsageError if it is invalid.
 bool parse_boolean_flag(std::string_view flag, std::string_view text);
 
 // Splits `text` at commas. Removes the whitespace around each item, and omits empty items.

@@ -7,7 +7,7 @@
 
 #include <vector>
 
-// Tests the parsing of durations and addresses in flag values.
+// Tests the parsing of durations, addresses, lists and sizes in flag values.
 
 namespace graftd::cli {
 namespace {
@@ -143,6 +143,30 @@ TEST_CASE("the error for an invalid address names its flag") {
   CHECK(message ==
         "-haddr: \"node0\" has no port; addresses look like node0:11000, 10.0.0.1:11000 or "
         "[::1]:11000");
+}
+
+TEST_CASE("a list loses its empty items and the white space around the others") {
+  CHECK(split_list(" a b ,,\tc;d\n, ") == std::vector<std::string>{"a b", "c;d"});
+  CHECK(split_list("").empty());
+}
+
+TEST_CASE("a size has a binary unit in any case, and is within its limits") {
+  const auto parse = [](const std::string& text) { return parse_size("-x", text, 2 << 20, 1025); };
+  CHECK(parse("1025") == 1025);
+  CHECK(parse("2kib") == 2048);
+  CHECK(parse("2MiB") == 2 << 20);
+  for (const char* text : {"1KiB", "3MiB", "1GiB", "KiB", "2 KiB", "1.5MiB"}) {
+    CAPTURE(text);
+    CHECK_THROWS_WITH(parse(text), doctest::Contains("is not a valid size"));
+  }
+  for (const char* text : {"2m", "2MB", "2 mb"}) {
+    CAPTURE(text);
+    CHECK_THROWS_WITH(parse(text), doctest::Contains("has an unsupported unit; write 2MiB"));
+  }
+  for (const char* text : {"", "1024", "MB", "2TB", "+2000"}) {
+    CAPTURE(text);
+    CHECK_THROWS_WITH(parse(text), doctest::Contains("is not a number between 1025 and 2097152"));
+  }
 }
 
 }  // namespace
