@@ -53,8 +53,8 @@ Omissions for_each_node(Cluster& cluster,
     throw;
   }
   Omissions omissions;
-  if (!cluster.list_error().empty()) {
-    omissions.notes.push_back("not checked: any further nodes, because " + cluster.list_error());
+  if (const auto members = cluster.all_names(); !members) {
+    omissions.notes.push_back("not checked: any further nodes, because " + members.error());
     omissions.may_hide_faults = true;
   }
   for (const std::string& name : names) {

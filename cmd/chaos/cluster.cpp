@@ -54,22 +54,19 @@ Node Cluster::node_at(const HostPort& address) {
   return node;
 }
 
-Cluster::Contact Cluster::contact(const HostPort& address) {
+std::expected<Cluster::Contact, Cluster::ContactError> Cluster::contact(const HostPort& address) {
   Contact found{.node = node_at(address)};
   if (found.node.is_paused()) {
     return found;
   }
   const HttpResponse response = host_.send_http(
       {.method = "GET", .address = address, .target = "/v1/status", .timeout = discovery_timeout});
-  if (response.is_refused) {
-    throw NodeDown(response.body);
-  }
   if (response.status == 0) {
-    throw Error(ExitCode::not_found, response.body);
+    return std::unexpected(ContactError{response.body, response.is_refused});
   }
   if (response.served_by.empty()) {
-    throw Error(ExitCode::not_found,
-                fmt::format("the server at {} is not a graftd node", graftd::to_string(address)));
+    return std::unexpected(ContactError{
+        fmt::format("the server at {} is not a graftd node", graftd::to_string(address))});
   }
   const boost::json::object status = parse_body(response);
   found.node.name = response.served_by;
@@ -123,10 +120,10 @@ void Cluster::discover() {
   std::vector<Contact> reached;
   std::vector<std::string> errors;
   for (const HostPort& endpoint : endpoints_) {
-    try {
-      reached.push_back(contact(endpoint));
-    } catch (const Error& error) {
-      errors.emplace_back(error.what());
+    if (const auto found = contact(endpoint)) {
+      reached.push_back(*found);
+    } else {
+      errors.push_back(found.error().message);
     }
   }
   if (reached.empty()) {
@@ -154,9 +151,12 @@ std::vector<std::string> Cluster::names() {
   return {known.begin(), known.end()};
 }
 
-std::string Cluster::list_error() {
+std::expected<std::vector<std::string>, std::string> Cluster::all_names() {
   discover();
-  return advertised_.empty() ? "the member list cannot be read: " + list_error_ : "";
+  if (advertised_.empty()) {
+    return std::unexpected("the member list cannot be read: " + list_error_);
+  }
+  return names();
 }
 
 std::string Cluster::resolve_name(const std::string& name) {
@@ -164,12 +164,12 @@ std::string Cluster::resolve_name(const std::string& name) {
   if (std::ranges::contains(known, name)) {
     return name;
   }
-  if (!list_error().empty()) {
+  if (const auto members = all_names(); !members) {
     throw Error(ExitCode::not_found,
                 fmt::format("no node at the endpoints is named \"{}\", and {}; add the node's "
                             "client address to -endpoints",
                             name,
-                            list_error()));
+                            members.error()));
   }
   if (name != "leader") {
     throw Error(
@@ -201,15 +201,16 @@ Node Cluster::find(const std::string& name_or_address) {
     throw Error(ExitCode::not_found,
                 name + " has not announced a client address; add the address to -endpoints");
   }
-  Contact found;
-  try {
-    found = contact(*address);
-  } catch (const NodeDown&) {
+  const auto reached = contact(*address);
+  if (!reached && reached.error().is_refused) {
     throw NodeDown(
         fmt::format("{} is down: {} refuses connections", name, graftd::to_string(*address)));
-  } catch (const Error& error) {
-    throw Error(ExitCode::not_found, fmt::format("{} cannot be reached: {}", name, error.what()));
   }
+  if (!reached) {
+    throw Error(ExitCode::not_found,
+                fmt::format("{} cannot be reached: {}", name, reached.error().message));
+  }
+  Contact found = *reached;
   const bool has_other_name = has_known_name(found.node) && found.node.name != name;
   const bool confirms_cluster = !found.cluster_id.empty() && found.cluster_id == cluster_id_;
   const bool has_other_cluster = !found.node.is_paused() && !confirms_cluster;

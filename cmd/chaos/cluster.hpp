@@ -6,6 +6,7 @@
 #include <boost/json/object.hpp>
 
 #include <cstdint>
+#include <expected>
 #include <map>
 #include <optional>
 #include <string>
@@ -65,8 +66,8 @@ class Cluster {
   // Returns the sorted names of the known members.
   std::vector<std::string> names();
 
-  // Returns why names() may be incomplete, or an empty string if a node has sent its member list.
-  std::string list_error();
+  // Returns names() if a node has sent its member list, or else why they may be incomplete.
+  std::expected<std::vector<std::string>, std::string> all_names();
 
   // Makes the next lookup ask the endpoints again.
   void forget() { contacts_.clear(); }
@@ -80,8 +81,13 @@ class Cluster {
     std::string leader{};
   };
 
+  struct ContactError {
+    std::string message;
+    bool is_refused = false;
+  };
+
   Node node_at(const HostPort& address);
-  Contact contact(const HostPort& address);
+  std::expected<Contact, ContactError> contact(const HostPort& address);
   void discover();
   void add_contact(const Contact& found);
   void read_member_list(const HostPort& address);

@@ -73,41 +73,45 @@ void Injector::emit_event(const FaultRecord& record, FaultPhase phase) {
 
 // ---- Checks before injection ----
 
-void Injector::check_preconditions(const Fault& fault, bool force) const {
+std::expected<void, PlanError> Injector::validate_preconditions(const Fault& fault,
+                                                                bool force) const {
   const auto* shaping = std::get_if<Shaping>(&fault.mechanism);
   if (shaping != nullptr) {
     const std::vector<std::string> devices = host_.devices();
     if (!std::ranges::contains(devices, shaping->device)) {
-      throw Error(ExitCode::not_found,
-                  fmt::format("there is no device {} on this machine; available devices: {}; to "
-                              "affect a node, use -on NODE",
-                              shaping->device,
-                              fmt::join(devices, ", ")));
+      return std::unexpected(
+          PlanError{ExitCode::not_found,
+                    fmt::format("there is no device {} on this machine; available devices: {}; to "
+                                "affect a node, use -on NODE",
+                                shaping->device,
+                                fmt::join(devices, ", "))});
     }
   }
   if (!host_.has_net_admin()) {
-    throw Error(ExitCode::no_privilege, missing_privilege_message());
+    return std::unexpected(PlanError{ExitCode::no_privilege, missing_privilege_message()});
   }
   if (!force && is_total_partition(fault)) {
-    throw Error(ExitCode::conflict,
-                "a partition from all hosts on all ports affects every program on this machine and "
-                "possibly your own session; name the peers, add -port PORT or -raft, or pass "
-                "-force to inject it anyway");
+    return std::unexpected(PlanError{
+        ExitCode::conflict,
+        "a partition from all hosts on all ports affects every program on this machine and "
+        "possibly your own session; name the peers, add -port PORT or -raft, or pass "
+        "-force to inject it anyway"});
   }
   if (shaping == nullptr || force) {
-    return;
+    return {};
   }
   if (shaping->device == "lo") {
-    throw Error(
+    return std::unexpected(PlanError{
         ExitCode::conflict,
-        "a fault on lo affects every program on this machine; pass -force to inject it anyway");
+        "a fault on lo affects every program on this machine; pass -force to inject it anyway"});
   }
   if (!host_.in_container() && host_.default_route_device() == shaping->device) {
-    throw Error(ExitCode::conflict,
-                shaping->device +
-                    " carries this machine's default route and possibly your own session; "
-                    "pass -force to inject the fault anyway");
+    return std::unexpected(PlanError{
+        ExitCode::conflict,
+        shaping->device + " carries this machine's default route and possibly your own session; "
+                          "pass -force to inject the fault anyway"});
   }
+  return {};
 }
 
 bool Injector::is_stale(const FaultRecord& record) const {
@@ -237,19 +241,17 @@ void Injector::roll_back_and_throw(const ApplyRequest& request,
 }
 
 ExitCode Injector::dry_run_apply(const ApplyRequest& request) {
-  const auto warn = [&](const Error& error) {
-    output_.err << "graftd chaos: check: " << error.what() << "\n";
+  const auto warn = [&](std::string_view message) {
+    output_.err << "graftd chaos: check: " << message << "\n";
   };
-  try {
-    check_preconditions(request.fault, request.force);
-  } catch (const Error& error) {
-    warn(error);
+  if (const auto valid = validate_preconditions(request.fault, request.force); !valid) {
+    warn(valid.error().message);
   }
   ObservedState observed{.root = {}, .ifb_root = {}, .active = local_faults(StaleRecords::skip)};
   try {
     observed = observe_state(request.fault, StaleRecords::skip);
   } catch (const Error& error) {
-    warn(error);
+    warn(error.what());
   }
   const auto planned = plan_apply(request.fault, observed, {.force = request.force});
   if (!planned) {
@@ -265,7 +267,9 @@ ExitCode Injector::apply(const ApplyRequest& request) {
   if (request.dry_run) {
     return dry_run_apply(request);
   }
-  check_preconditions(request.fault, request.force);
+  if (const auto valid = validate_preconditions(request.fault, request.force); !valid) {
+    throw Error(valid.error().exit_code, valid.error().message);
+  }
   {
     const RecordLock lock = store_.lock();
     prune_records();

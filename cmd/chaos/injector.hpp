@@ -7,6 +7,7 @@
 #include "cmd/chaos/tool_errors.hpp"
 #include "cmd/chaos/units.hpp"
 
+#include <expected>
 #include <optional>
 #include <ostream>
 #include <set>
@@ -82,9 +83,9 @@ class Injector {
   // Requires: the record lock is held.
   void prune_records();
 
-  // Throws Error if the device does not exist, if CAP_NET_ADMIN is missing, or if the device is the
+  // Fails if the device does not exist, if CAP_NET_ADMIN is missing, or if the device is the
   // loopback or (outside a container) the default-route device and `force` is false.
-  void check_preconditions(const Fault& fault, bool force) const;
+  std::expected<void, PlanError> validate_preconditions(const Fault& fault, bool force) const;
   // Undoes the recorded fault with the same ID, unless it can be changed into `fault` in place.
   void undo_replaced(const Fault& fault);
   ObservedState observe_state(const Fault& fault, StaleRecords stale);

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <expected>
 
 namespace graftd::chaos {
 namespace {
@@ -29,10 +30,10 @@ PlanError conflict_error(const Fault& existing, const std::string& reason) {
                       existing.id)};
 }
 
-std::optional<PlanError> check_egress_conflicts(const Fault& fault,
-                                                const Shaping& shaping,
-                                                const ObservedState& observed,
-                                                const PlanPolicy& policy) {
+std::expected<void, PlanError> validate_egress(const Fault& fault,
+                                               const Shaping& shaping,
+                                               const ObservedState& observed,
+                                               const PlanPolicy& policy) {
   const std::vector<Fault> siblings = egress_faults(observed.active, shaping.device, fault.id);
   const bool whole_device = shaping.all_frames || shaping.seed_compatible;
   for (const Fault& other : siblings) {
@@ -40,11 +41,12 @@ std::optional<PlanError> check_egress_conflicts(const Fault& fault,
     const bool ports_differ = fault.port && other.port && *fault.port != *other.port;
     if (whole_device || other_shaping.all_frames || other_shaping.seed_compatible ||
         (selectors_overlap(fault.egress, other.egress) && !ports_differ)) {
-      return conflict_error(other, "the same packets are already affected by");
+      return std::unexpected(conflict_error(other, "the same packets are already affected by"));
     }
   }
   if (siblings.size() >= shapings_per_device_max) {
-    return conflict_error(siblings.front(), "a device supports at most 13 faults; the first is");
+    return std::unexpected(
+        conflict_error(siblings.front(), "a device supports at most 13 faults; the first is"));
   }
   const bool root_is_replaceable = is_ours(observed.root) || is_kernel_default(observed.root);
   const bool replaces_seed_netem = std::ranges::any_of(observed.active, [&](const Fault& active) {
@@ -52,27 +54,29 @@ std::optional<PlanError> check_egress_conflicts(const Fault& fault,
     return active.id == fault.id && other_shaping != nullptr && other_shaping->seed_compatible;
   });
   if (shaping.seed_compatible && !is_kernel_default(observed.root) && !policy.force) {
-    return PlanError{ExitCode::conflict,
-                     fmt::format("`tc qdisc add` would silently replace the root qdisc of {}, `{} "
-                                 "{}`: clear it first, or pass -force",
-                                 shaping.device,
-                                 observed.root.kind,
-                                 observed.root.handle)};
+    return std::unexpected(
+        PlanError{ExitCode::conflict,
+                  fmt::format("`tc qdisc add` would silently replace the root qdisc of {}, `{} "
+                              "{}`: clear it first, or pass -force",
+                              shaping.device,
+                              observed.root.kind,
+                              observed.root.handle)});
   }
   if (!root_is_replaceable && !replaces_seed_netem && !policy.force) {
-    return PlanError{ExitCode::conflict,
-                     fmt::format("the root qdisc of {} is `{} {}`, which graftd did not create; "
-                                 "-force replaces it permanently",
-                                 shaping.device,
-                                 observed.root.kind,
-                                 observed.root.handle)};
+    return std::unexpected(
+        PlanError{ExitCode::conflict,
+                  fmt::format("the root qdisc of {} is `{} {}`, which graftd did not create; "
+                              "-force replaces it permanently",
+                              shaping.device,
+                              observed.root.kind,
+                              observed.root.handle)});
   }
-  return std::nullopt;
+  return {};
 }
 
-std::optional<PlanError> check_ingress_conflicts(const Fault& fault,
-                                                 const Shaping& shaping,
-                                                 const ObservedState& observed) {
+std::expected<void, PlanError> validate_ingress(const Fault& fault,
+                                                const Shaping& shaping,
+                                                const ObservedState& observed) {
   bool owns_hook = false;
   for (const Fault& other : observed.active) {
     const Shaping* other_shaping = find_shaping(other);
@@ -83,19 +87,19 @@ std::optional<PlanError> check_ingress_conflicts(const Fault& fault,
     if (other.id == fault.id) {
       owns_hook = owns_hook || same_device;
     } else if (same_device || (!other_shaping->drop_ingress && !shaping.drop_ingress)) {
-      return conflict_error(other, "incoming packets are already affected by");
+      return std::unexpected(conflict_error(other, "incoming packets are already affected by"));
     }
   }
   if ((observed.has_clsact && !owns_hook) || observed.has_ingress) {
-    return PlanError{
+    return std::unexpected(PlanError{
         ExitCode::conflict,
         fmt::format(
             "{} has another program's `{}` hook (often Cilium or a traffic meter), which clearing "
             "the fault would also remove; inject an egress fault on the peer instead",
             shaping.device,
-            observed.has_ingress ? "ingress" : "clsact")};
+            observed.has_ingress ? "ingress" : "clsact")});
   }
-  return std::nullopt;
+  return {};
 }
 
 void append(std::vector<Step>& steps, std::vector<Step> extra) {
@@ -138,15 +142,15 @@ std::expected<Plan, PlanError> plan_apply(const Fault& fault,
                                           const ObservedState& observed,
                                           const PlanPolicy& policy) {
   if (const Shaping* shaping = find_shaping(fault)) {
-    std::optional<PlanError> error;
+    std::expected<void, PlanError> valid;
     if (fault.egress.enabled) {
-      error = check_egress_conflicts(fault, *shaping, observed, policy);
+      valid = validate_egress(fault, *shaping, observed, policy);
     }
-    if (!error && fault.ingress.enabled) {
-      error = check_ingress_conflicts(fault, *shaping, observed);
+    if (valid && fault.ingress.enabled) {
+      valid = validate_ingress(fault, *shaping, observed);
     }
-    if (error) {
-      return std::unexpected(*error);
+    if (!valid) {
+      return std::unexpected(valid.error());
     }
   }
   Plan plan;

@@ -79,7 +79,7 @@ struct Plan {
   std::vector<Step> undo;  // Valid even if only some of `steps` ran.
 };
 
-// The reason why a fault cannot be planned, such as a conflict with another fault or qdisc.
+// The reason why a fault is refused, such as a conflict with another fault or qdisc.
 struct PlanError {
   ExitCode exit_code = ExitCode::conflict;
   std::string message;

@@ -3,7 +3,6 @@
 #include "cmd/cli/parsing/config_file.hpp"
 #include "cmd/cli/parsing/environment.hpp"
 #include "cmd/cli/parsing/flag_values.hpp"
-#include "cmd/cli/parsing/usage_error.hpp"
 #include "core/text/number.hpp"
 
 #include <boost/algorithm/string/classification.hpp>
@@ -66,13 +65,12 @@ std::string flag_value(const std::string& name,
 }
 
 std::string config_file_value(const std::string& name, const std::filesystem::path& path) {
-  try {
-    const std::vector<cli::Setting> settings = cli::read_settings(path.string());
-    const auto it = std::ranges::find(settings, name, &cli::Setting::name);
-    return it == settings.end() ? "" : it->value;
-  } catch (const cli::UsageError&) {
+  const auto settings = cli::read_settings(path.string());
+  if (!settings) {
     return "";  // The file has changed since the node read it.
   }
+  const auto it = std::ranges::find(*settings, name, &cli::Setting::name);
+  return it == settings->end() ? "" : it->value;
 }
 
 // Returns true if the process is `graftd COMMAND`, or graftd under the name `link`.

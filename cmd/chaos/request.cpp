@@ -11,6 +11,7 @@
 
 #include <algorithm>
 #include <array>
+#include <expected>
 #include <iterator>
 #include <ranges>
 #include <set>
@@ -297,34 +298,35 @@ std::vector<std::string> resolve_names(Cluster& cluster, const std::vector<std::
 }
 
 std::vector<std::string> other_members(Cluster& cluster, const std::vector<std::string>& group) {
-  if (!cluster.list_error().empty()) {
-    throw Error(ExitCode::not_found, "a split must know all members, but " + cluster.list_error());
+  const auto members = cluster.all_names();
+  if (!members) {
+    throw Error(ExitCode::not_found, "a split must know all members, but " + members.error());
   }
   std::vector<std::string> others;
-  std::ranges::set_difference(cluster.names(), group, std::back_inserter(others));
+  std::ranges::set_difference(*members, group, std::back_inserter(others));
   return others;
 }
 
-// Adds `rules` to `request` for each running node of `group`. Returns why one of the nodes was left
-// out, or an empty string if none was.
-std::string add_group(NodeFaultRequest& request,
-                      Cluster& cluster,
-                      const std::vector<std::string>& group,
-                      const std::vector<Rule>& rules) {
-  std::string obstacle;
+// Adds `rules` to `request` for each running node of `group`. Fails, with the reason, if a node
+// was left out; the others are added all the same.
+std::expected<void, std::string> add_running_nodes(NodeFaultRequest& request,
+                                                   Cluster& cluster,
+                                                   const std::vector<std::string>& group,
+                                                   const std::vector<Rule>& rules) {
+  std::expected<void, std::string> result;
   for (const std::string& name : group) {
     try {
       Node node = cluster.find(name);
       if (node.is_paused()) {
-        obstacle = name + " is paused";
+        result = std::unexpected(name + " is paused");
       } else {
         request.parts.push_back({.node = std::move(node), .rules = rules});
       }
     } catch (const Error& error) {
-      obstacle = error.what();
+      result = std::unexpected(error.what());
     }
   }
-  return obstacle;
+  return result;
 }
 
 void reject_kernel_flags(const Options& options) {
@@ -429,16 +431,16 @@ NodeFaultRequest make_split_request(const Options& options, Cluster& cluster, Ho
       .detach = options.detach,
       .dry_run = options.dry_run};
   link.peers = second;
-  const std::string first_obstacle = add_group(request, cluster, first, rules_of(link));
+  const auto first_added = add_running_nodes(request, cluster, first, rules_of(link));
   link.peers = first;
-  const std::string second_obstacle = add_group(request, cluster, second, rules_of(link));
-  if (!first_obstacle.empty() && !second_obstacle.empty()) {
+  const auto second_added = add_running_nodes(request, cluster, second, rules_of(link));
+  if (!first_added && !second_added) {
     throw Error(
         ExitCode::not_found,
         fmt::format(
             "a split needs all nodes of one group, but {}, and {}; restart or resume one of them",
-            first_obstacle,
-            second_obstacle));
+            first_added.error(),
+            second_added.error()));
   }
   return request;
 }
@@ -467,9 +469,9 @@ NodeFaultRequest make_clients_request(const Options& options, Cluster& cluster, 
   const std::vector<Rule> rules = {client_rule(request.id, *kind, seed, request.duration)};
   if (!options.target.empty() && options.target != target_cluster) {
     request.parts.push_back({cluster.find(options.target), rules});
-  } else if (const std::string obstacle = add_group(request, cluster, cluster.names(), rules);
+  } else if (const auto added = add_running_nodes(request, cluster, cluster.names(), rules);
              request.parts.empty()) {
-    throw Error(ExitCode::not_found, "no node can take the fault: " + obstacle);
+    throw Error(ExitCode::not_found, "no node can take the fault: " + added.error_or(""));
   }
   const auto names =
       request.parts | std::views::transform([](const auto& part) { return part.node.name; });

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <optional>
 
 namespace graftd::chaos {
 
@@ -52,7 +53,7 @@ class KernelState {
 
   const std::vector<QdiscStats>& qdiscs() const { return qdiscs_; }
 
-  const std::string& error() const { return error_; }
+  const std::optional<std::string>& error() const { return error_; }
 
  private:
   const QdiscStats* find_root(const std::string& device) const {
@@ -90,7 +91,7 @@ class KernelState {
 
   std::vector<QdiscStats> qdiscs_;
   std::map<std::string, std::uint64_t> block_counters_;
-  std::string error_;
+  std::optional<std::string> error_;
 };
 
 std::vector<FaultStatus> collect_statuses(const KernelState& kernel,
@@ -168,8 +169,8 @@ FaultList list_kernel_faults(Host& host, const RecordStore& store) {
   for (const FaultStatus& status : statuses) {
     list.faults.push_back(to_listed_fault(status, host.now_ms()));
   }
-  if (!kernel.error().empty()) {
-    list.notes.push_back("not checked for qdiscs: " + kernel.error());
+  if (kernel.error()) {
+    list.notes.push_back("not checked for qdiscs: " + *kernel.error());
   }
   if (store.is_forbidden()) {
     list.notes.emplace_back(kernel_faults_forbidden);

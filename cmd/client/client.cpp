@@ -14,6 +14,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <expected>
 #include <iostream>
 #include <sstream>
 #include <thread>
@@ -79,7 +80,7 @@ int run_repeatedly(const Subcommand& subcommand, Context& context, bool is_login
     }
     std::this_thread::sleep_until(next);
     if (is_login_pending) {
-      is_login_pending = log_in_with_flags(context) == exit_unavailable;
+      is_login_pending = authenticate_with_flags(context).error_or(0) == exit_unavailable;
     }
   }
 }
@@ -134,12 +135,15 @@ int run_with_options(const Options& options, const cli::Invocation& invocation) 
                   .cluster = cluster,
                   .reporter = reporter,
                   .streams = streams};
-  // revert logs in through the etcd API.
-  const auto failure = subcommand.run == run_revert ? std::nullopt : log_in_with_flags(context);
+  std::expected<void, int> login;
+  if (subcommand.run != run_revert) {  // revert logs in through the etcd API.
+    login = authenticate_with_flags(context);
+  }
   // A login needs a quorum. Without one, status shows what the members tell anyone.
-  const bool is_login_pending = failure == exit_unavailable && subcommand.run == run_status;
-  if (failure && !is_login_pending) {
-    return *failure;
+  const bool is_login_pending =
+      login.error_or(0) == exit_unavailable && subcommand.run == run_status;
+  if (!login && !is_login_pending) {
+    return login.error();
   }
   if (is_login_pending) {
     streams.err << "graftd client: the login failed, because no leader was reached; continuing "

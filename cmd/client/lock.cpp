@@ -199,9 +199,8 @@ class LockClient {
             position.lease = uint_field(entry, "lease");
           }
         });
-    const auto* revision = std::get_if<Revision>(&listing);
-    if (revision == nullptr) {
-      const auto* response = std::get_if<http::Response>(&std::get<cli::CallResult>(listing));
+    if (!listing) {
+      const auto* response = std::get_if<http::Response>(&listing.error());
       if (response != nullptr && response->status == 414) {
         throw RejectedError(fmt::format(
             "a key under {}/ is too long to list; choose a lock name that no other keys begin with",
@@ -209,7 +208,7 @@ class LockClient {
       }
       return std::nullopt;
     }
-    position.revision = revision->value;
+    position.revision = listing->value;
     if (const auto own = queue.lower_bound(position.fencing_token); own != queue.begin()) {
       position.predecessor_key = std::prev(own)->second;
     }

@@ -128,11 +128,11 @@ std::string load_login_token(const Options& options, const cli::Environment& env
   return token;
 }
 
-std::optional<int> log_in_with_flags(Context& context) {
+std::expected<void, int> authenticate_with_flags(Context& context) {
   constexpr unsigned status_authentication_disabled = 409;
   const cli::CredentialFlags& flags = context.options.credentials;
   if (flags.user.empty()) {
-    return std::nullopt;
+    return {};
   }
   const cli::CallResult result = request_login(context, flags.user, flags.password);
   const auto* response = std::get_if<http::Response>(&result);
@@ -140,9 +140,9 @@ std::optional<int> log_in_with_flags(Context& context) {
     cli::set_process_credentials(
         {.token = cli::field_text(boost::json::parse(response->body), "token")});
   } else if (response == nullptr || response->status != status_authentication_disabled) {
-    return report_failure(context, result);
+    return std::unexpected(report_failure(context, result));
   }
-  return std::nullopt;
+  return {};
 }
 
 Subcommand login_subcommand() {

@@ -2,7 +2,7 @@
 
 #include "cmd/client/subcommands.hpp"
 
-#include <optional>
+#include <expected>
 #include <string>
 #include <vector>
 
@@ -15,9 +15,9 @@ namespace graftd::client {
 // `environment` locates the token files.
 std::string load_login_token(const Options& options, const cli::Environment& environment);
 
-// Logs in with --user if it is set, and makes the process use the resulting token. Returns an exit
-// code after reporting a failure, and otherwise nullopt.
-std::optional<int> log_in_with_flags(Context& context);
+// Logs in with --user if it is set, and makes the process use the resulting token. A failure is
+// reported, and its error is the exit code.
+std::expected<void, int> authenticate_with_flags(Context& context);
 
 // Formats the permissions of `object`, a role or user as the HTTP API returns it. For example,
 // "read=a/ write=b/ observe" lists a readable key prefix, a writable key prefix and the named

@@ -7,7 +7,10 @@
 
 #include <boost/json.hpp>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
+#include <algorithm>
+#include <expected>
 #include <sstream>
 
 // The subcommands members and leader.
@@ -47,29 +50,26 @@ boost::json::array fetch_members(cli::ClusterClient& cluster) {
   return response == nullptr ? boost::json::array() : parse_members(*response);
 }
 
-// Returns an error message if no member has the ID `id`. The message names the member whose address
-// is `id`, or else lists all members. Returns an empty string if the member exists or `members` is
-// empty.
-std::string unknown_member_error(const std::string& id, const boost::json::array& members) {
-  std::string names;
-  std::string address_hint;
+// Fails if `members` is not empty and none has the ID `id`. The error names the member whose
+// address is `id`, or else lists all members.
+std::expected<void, std::string> require_member(const std::string& id,
+                                                const boost::json::array& members) {
+  std::vector<std::string> names;
+  std::string hint;
   for (const boost::json::value& member : members) {
-    const std::string name = cli::field_text(member, "id");
-    if (name == id) {
-      return "";
-    }
-    names += (names.empty() ? "" : ", ") + name;
+    names.push_back(cli::field_text(member, "id"));
     if (cli::field_text(member, "http_address") == id ||
         cli::field_text(member, "raft_address") == id) {
-      address_hint = "; that is the address of " + name;
+      hint = "that is the address of " + names.back();
     }
   }
-  if (names.empty()) {
-    return "";
+  if (names.empty() || std::ranges::contains(names, id)) {
+    return {};
   }
-  return fmt::format("unknown member \"{}\"{}",
-                     id,
-                     address_hint.empty() ? "; the members are " + names : address_hint);
+  if (hint.empty()) {
+    hint = fmt::format("the members are {}", fmt::join(names, ", "));
+  }
+  return std::unexpected(fmt::format("unknown member \"{}\"; {}", id, hint));
 }
 
 // Reports the result of a change to the member `id`. After a rejection it checks whether the member
@@ -77,9 +77,8 @@ std::string unknown_member_error(const std::string& id, const boost::json::array
 int report_member_change(Context& context, const std::string& id, cli::CallResult result) {
   const auto* response = std::get_if<http::Response>(&result);
   if (response != nullptr && !is_success(*response)) {
-    if (const std::string error = unknown_member_error(id, fetch_members(context.cluster));
-        !error.empty()) {
-      context.streams.err << "graftd client: " << error << "\n";
+    if (const auto known = require_member(id, fetch_members(context.cluster)); !known) {
+      context.streams.err << "graftd client: " << known.error() << "\n";
       return exit_failure;
     }
   }

@@ -13,9 +13,12 @@
 #include <boost/json.hpp>
 #include <fmt/format.h>
 
+#include <expected>
 #include <functional>
 #include <iostream>
 #include <optional>
+#include <utility>
+#include <variant>
 
 // The subcommands that work on several keys: ls, get -prefix, del -prefix, txn and compact.
 
@@ -53,8 +56,8 @@ int list_range(Context& context,
                                             is_empty = false;
                                             on_key(entry);
                                           });
-  if (const auto* failure = std::get_if<cli::CallResult>(&listing)) {
-    return report_failure(context, *failure);
+  if (!listing) {
+    return report_failure(context, listing.error());
   }
   return is_empty ? warn_if_wildcard(context, prefix) : 0;
 }
@@ -145,7 +148,7 @@ KeyListing for_each_key(cli::ClusterClient& cluster,
     cli::CallResult result = read_page(cluster, query, after);
     const auto* response = std::get_if<http::Response>(&result);
     if (response == nullptr || !is_success(*response)) {
-      return result;
+      return std::unexpected(std::move(result));
     }
     boost::system::error_code ec;
     const json::value page = json::parse(response->body, ec);
@@ -153,7 +156,7 @@ KeyListing for_each_key(cli::ClusterClient& cluster,
     const json::value* keys = body != nullptr ? body->if_contains("keys") : nullptr;
     const json::value* more = body != nullptr ? body->if_contains("more") : nullptr;
     if (keys == nullptr || !keys->is_array() || more == nullptr) {
-      return result;
+      return std::unexpected(std::move(result));
     }
     const std::string previous_after = after;
     for (const json::value& entry : keys->get_array()) {
@@ -169,7 +172,7 @@ KeyListing for_each_key(cli::ClusterClient& cluster,
       return *query.at.revision;
     }
     if (after <= previous_after) {
-      return result;
+      return std::unexpected(std::move(result));
     }
   }
 }

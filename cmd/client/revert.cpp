@@ -135,7 +135,7 @@ class Revert {
   // Only graftd's own API knows the times of revisions.
   Revision find_revision(WallInstant time) {
     const cli::CallResult result =
-        log_in_with_flags(context_)
+        !authenticate_with_flags(context_)
             ? cli::Unavailable{"the login has failed"}
             : context_.cluster.call("GET",
                                     "/v1/kv",

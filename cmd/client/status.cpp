@@ -31,7 +31,7 @@ struct EndpointStatus {
   HostPort address;
   std::string endpoint;  // The name shown: "host:port", or the member ID if the address is unknown.
   boost::json::value status;
-  std::string error;  // Empty if the node returned its status.
+  std::optional<std::string> error;  // Why the node did not return its status.
   std::optional<IncidentSummary> incident;
   // The findings that name this member or none of the members that responded, worst first.
   std::vector<viz::diagnosis::Finding> findings{};
@@ -41,7 +41,7 @@ struct EndpointStatus {
   unsigned error_status = 0;  // The HTTP status, if `error` comes from a graftd node.
   bool has_expired_certificate = false;
 
-  bool has_answered() const { return error.empty() || report; }
+  bool has_answered() const { return !error || report; }
 };
 
 EndpointStatus parse_status(const HostPort& endpoint, const cli::HttpResult& result) {
@@ -104,7 +104,7 @@ void add_expired_certificates(std::vector<EndpointStatus>& nodes,
          .consequence = "All new TLS connections with peers and clients fail.",
          .advice = "Issue a new certificate with `graftd cert renew`. The member reloads it "
                    "without a restart.",
-         .sample = node.error});
+         .sample = *node.error});
     verdict.findings.push_back(node.findings.back());
     verdict.needs_action = true;
   }
@@ -184,7 +184,7 @@ std::string format_findings(const std::vector<viz::diagnosis::Finding>& findings
 std::string_view format_problem(const EndpointStatus& node,
                                 const viz::diagnosis::Verdict& verdict) {
   using viz::diagnosis::Standing;
-  Standing standing = node.error.empty() ? Standing::serving : Standing::unreported;
+  Standing standing = node.error ? Standing::unreported : Standing::serving;
   if (verdict.members.contains(node.id)) {
     standing = verdict.members.at(node.id);
   }
@@ -251,7 +251,7 @@ std::string format_status_table(const cli::Streams& streams,
     row.push_back(node.report && !node.report->is_public ? node.report->version : "-");
     row.emplace_back(format_problem(node, verdict));
     std::optional<cli::Color> color;
-    if (!node.error.empty()) {
+    if (node.error) {
       color = cli::Color::red;
     } else if (!row.back().empty() && row.back() != describe(viz::diagnosis::Standing::joining)) {
       color = cli::Color::yellow;
@@ -279,10 +279,10 @@ std::string format_status_json(const std::vector<EndpointStatus>& nodes,
   boost::json::array entries;
   for (const EndpointStatus& node : nodes) {
     boost::json::object entry{{"endpoint", node.endpoint}};
-    if (node.error.empty()) {
-      entry["status"] = node.status;
+    if (node.error) {
+      entry["error"] = *node.error;
     } else {
-      entry["error"] = node.error;
+      entry["status"] = node.status;
     }
     if (node.report) {
       entry["service"] = graftd::name_of(node.report->service.state());
@@ -324,7 +324,7 @@ std::string format_incidents(const std::vector<EndpointStatus>& nodes) {
 // leader.
 boost::json::array fetch_local_members(Context& context, const std::vector<EndpointStatus>& nodes) {
   for (const EndpointStatus& node : nodes) {
-    if (!node.error.empty()) {
+    if (node.error) {
       continue;
     }
     const cli::HttpResult result =
@@ -342,7 +342,7 @@ boost::json::array fetch_local_members(Context& context, const std::vector<Endpo
 void identify_failed_nodes(const boost::json::array& members, std::vector<EndpointStatus>& nodes) {
   for (const boost::json::value& member : members) {
     for (EndpointStatus& node : nodes) {
-      if (!node.error.empty() && node.endpoint == cli::field_text(member, "http_address")) {
+      if (node.error && node.endpoint == cli::field_text(member, "http_address")) {
         node.id = cli::field_text(member, "id");
       }
     }
@@ -402,7 +402,7 @@ int run_status(Context& context) {
   add_expired_certificates(nodes, verdict);
   std::string errors;
   for (const EndpointStatus& node : nodes) {
-    errors += node.error.empty() ? "" : "graftd client: " + node.error + "\n";
+    errors += node.error ? "graftd client: " + *node.error + "\n" : "";
   }
   if (!context.options.all_members) {
     nodes.resize(endpoint_count);
@@ -424,7 +424,7 @@ int run_status(Context& context) {
   context.streams.err << errors;
   const bool is_healthy =
       !verdict.needs_action &&
-      std::ranges::all_of(nodes, [](const EndpointStatus& node) { return node.error.empty(); });
+      std::ranges::all_of(nodes, [](const EndpointStatus& node) { return !node.error; });
   if (!has_answer) {
     return exit_unavailable;
   }

@@ -4,11 +4,11 @@
 #include "cmd/client/responses.hpp"
 #include "net/clients/client_name.hpp"
 
+#include <expected>
 #include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <variant>
 #include <vector>
 
 // The subcommands of `graftd client`. Each run_ function prints its result to the streams of its
@@ -114,7 +114,7 @@ struct KeyQuery {
 };
 
 // The revision of a complete listing, or else the result of the request that cut it short.
-using KeyListing = std::variant<Revision, cli::CallResult>;
+using KeyListing = std::expected<Revision, cli::CallResult>;
 
 // Calls `on_key` for each key that `query` selects. All pages are read at one revision.
 [[nodiscard]] KeyListing for_each_key(

@@ -22,10 +22,12 @@
 #include <chrono>
 #include <csignal>
 #include <cstdlib>
+#include <expected>
 #include <iostream>
 #include <optional>
 #include <system_error>
 #include <thread>
+#include <utility>
 
 namespace graftd::client {
 namespace {
@@ -79,8 +81,8 @@ class Watcher {
         command_(context.operands.begin() + 1, context.operands.end()) {}
 
   int watch() {
-    if (const std::optional<cli::CallResult> failure = find_start()) {
-      return report_failure(context_, *failure);
+    if (const auto started = resolve_start(); !started) {
+      return report_failure(context_, started.error());
     }
     Clock::time_point last_contact = Clock::now();
     for (;;) {
@@ -111,8 +113,8 @@ class Watcher {
  private:
   static constexpr unsigned status_too_many_requests = 429;
 
-  // Sets the first revision from -since. Returns the failed request if a time cannot be converted.
-  std::optional<cli::CallResult> find_start() {
+  // Sets the first revision from -since. The error is the request that failed to convert a time.
+  std::expected<void, cli::CallResult> resolve_start() {
     const When& since = context_.options.since;
     if (since.revision) {
       next_revision_ = std::to_string(since.revision->value);
@@ -125,12 +127,12 @@ class Watcher {
           context_.cluster.call("GET", "/v1/kv", query, "", cli::RequestKind::read);
       const auto* response = std::get_if<http::Response>(&result);
       if (response == nullptr || !is_success(*response)) {
-        return result;
+        return std::unexpected(std::move(result));
       }
       next_revision_ =
           std::to_string(numeric_header(*response, "x-graftd-revision").value_or(0) + 1);
     }
-    return std::nullopt;
+    return {};
   }
 
   cli::HttpResult stream_from(const HostPort& endpoint) {

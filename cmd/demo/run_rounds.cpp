@@ -10,6 +10,7 @@
 #include <fmt/format.h>
 
 #include <condition_variable>
+#include <expected>
 #include <mutex>
 #include <sstream>
 
@@ -84,23 +85,23 @@ std::string repeat_command(const Options& options,
   return command;
 }
 
-// Returns the exit code of the demo if it must stop.
-std::optional<int> run_without_faults(const Options& options, const Program& program) {
+// Runs the program without faults. The error is the exit code with which the demo must stop.
+std::expected<void, int> pass_without_faults(const Options& options, const Program& program) {
   const std::expected<ReadyDemo, int> ready = start_demo(options, program.signals);
   if (!ready) {
-    return cli::signal_exit_base + ready.error();
+    return std::unexpected(cli::signal_exit_base + ready.error());
   }
   std::ostream& err = program.invocation.streams.err;
   err << fmt::format("=== Without faults (web UI: {})", ready->demo->link()) << std::endl;
   const ProgramExit exit = run_and_keep_evidence(*ready->demo, program);
   if (exit.stop_signal) {
-    return cli::signal_exit_base + *exit.stop_signal;
+    return std::unexpected(cli::signal_exit_base + *exit.stop_signal);
   }
   if (exit.code == 0) {
-    return std::nullopt;
+    return {};
   }
   err << "\nThe program must pass without faults first, so no round was run.\n";
-  return exit.code;
+  return std::unexpected(exit.code);
 }
 
 // Adds the result to `results`. Returns the signal if one has asked the demo to stop.
@@ -146,8 +147,8 @@ int run_rounds(const Options& options,
                const Program& program,
                const std::vector<const Round*>& rounds,
                std::uint64_t seed) {
-  if (const std::optional<int> exit_code = run_without_faults(options, program)) {
-    return *exit_code;
+  if (const auto passed = pass_without_faults(options, program); !passed) {
+    return passed.error();
   }
   std::vector<RoundResult> results;
   const auto print_report = [&] {

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <expected>
 #include <map>
 #include <set>
 
@@ -17,10 +18,10 @@ namespace {
 // Far more than any cluster has. The list may come from a backup, which is outside input.
 constexpr std::size_t members_max = 64;
 
-// Returns why `members` cannot form a cluster, or nullopt if they can.
-std::optional<std::string> find_problem(const std::vector<UnstartedMember>& members) {
+// Fails, with the reason, if `members` cannot form a cluster.
+std::expected<void, std::string> validate_members(const std::vector<UnstartedMember>& members) {
   if (members.size() > members_max) {
-    return fmt::format("there are more than {} members", members_max);
+    return std::unexpected(fmt::format("there are more than {} members", members_max));
   }
   std::set<std::string> names;
   std::set<std::string> addresses;
@@ -28,28 +29,28 @@ std::optional<std::string> find_problem(const std::vector<UnstartedMember>& memb
     try {
       node::validate_etcd_name("a name", member.name);
     } catch (const cli::UsageError& error) {
-      return error.what();
+      return std::unexpected(error.what());
     }
     if (const bool is_new = names.insert(member.name).second; !is_new) {
-      return member.name + " is listed twice";
+      return std::unexpected(member.name + " is listed twice");
     }
     if (!are_valid_peer_urls(member.peer_urls)) {
-      return member.name + " has an invalid URL";
+      return std::unexpected(member.name + " has an invalid URL");
     }
     for (const std::string& url : member.peer_urls) {
       if (const bool is_new = addresses.insert(address_of_url(url)).second; !is_new) {
-        return url + " is listed twice";
+        return std::unexpected(url + " is listed twice");
       }
     }
   }
-  return std::nullopt;
+  return {};
 }
 
 }  // namespace
 
 std::optional<std::vector<UnstartedMember>> named_members(std::vector<UnstartedMember> members) {
   std::erase_if(members, [](const UnstartedMember& member) { return member.name.empty(); });
-  if (find_problem(members)) {
+  if (!validate_members(members)) {
     return std::nullopt;
   }
   std::ranges::sort(members, {}, &UnstartedMember::name);
@@ -68,13 +69,13 @@ std::vector<UnstartedMember> parse_initial_cluster(const std::string& text) {
   for (const auto& [name, peer_urls] : urls) {
     listed.push_back({.name = name, .peer_urls = peer_urls});
   }
-  const std::optional<std::string> problem =
-      urls.contains("") ? "a name is empty" : find_problem(listed);
-  if (problem) {
+  const auto valid =
+      urls.contains("") ? std::unexpected("a name is empty") : validate_members(listed);
+  if (!valid) {
     throw cli::UsageError(
         fmt::format("-initial-cluster must have the form NAME=http://HOST:PORT,... with a "
                     "different address for each member ({})",
-                    *problem));
+                    valid.error()));
   }
   return listed;
 }

@@ -437,9 +437,13 @@ void CommandLine::read_config_file(const Command& command) {
   if (config == values_.end()) {
     return;
   }
+  const auto settings = read_settings(config->second.front());
+  if (!settings) {
+    throw UsageError(settings.error());
+  }
   Values from_file;
   std::map<std::string, std::string> first_lines;
-  for (const Setting& setting : read_settings(config->second.front())) {
+  for (const Setting& setting : *settings) {
     const Flag& flag = flag_for(*command_, setting);
     const auto [first, is_new] = first_lines.try_emplace(setting.name, setting.location);
     if (!is_new && !flag.is_repeatable()) {

@@ -1,6 +1,5 @@
 #include "cmd/cli/parsing/config_file.hpp"
 
-#include "cmd/cli/parsing/usage_error.hpp"
 #include "core/text/json_writer.hpp"
 #include "net/encoding/text.hpp"
 #include "store/files/read_file.hpp"
@@ -41,45 +40,52 @@ std::string unquote(const std::string& value) {
   return quoted ? value.substr(1, value.size() - 2) : value;
 }
 
-Setting parse_line(const std::string& line, const std::string& location) {
+std::expected<Setting, std::string> parse_line(const std::string& line,
+                                               const std::string& location) {
   constexpr std::size_t quoted_bytes_max = 100;
   const std::size_t equals = line.find('=');
   const std::string name = trim(line.substr(0, equals));
   const std::string value =
       equals == std::string::npos ? "" : unquote(strip_comment(trim(line.substr(equals + 1))));
   if (!net::is_text(name) || !net::is_text(value)) {
-    throw UsageError(fmt::format("{}: the file {}", location, net::not_text_error));
+    return std::unexpected(fmt::format("{}: the file {}", location, net::not_text_error));
   }
   if (equals == std::string::npos || name.empty() || name.size() > quoted_bytes_max) {
-    throw UsageError(
+    return std::unexpected(
         fmt::format("{}: \"{}\" is not a setting; write name = value, as in haddr = 0.0.0.0:11000",
                     location,
                     truncate_utf8(line, quoted_bytes_max)));
   }
-  return {.name = boost::trim_left_copy_if(name, boost::is_any_of("-")),
-          .value = value,
-          .location = location};
+  return Setting{.name = boost::trim_left_copy_if(name, boost::is_any_of("-")),
+                 .value = value,
+                 .location = location};
 }
 
 }  // namespace
 
-std::vector<Setting> parse_settings(std::string_view text, const std::string& path) {
+std::expected<std::vector<Setting>, std::string> parse_settings(std::string_view text,
+                                                                const std::string& path) {
   std::vector<Setting> settings;
   std::size_t line_number = 0;
   for (const auto piece : std::views::split(net::skip_byte_order_mark(text), '\n')) {
     ++line_number;
     const std::string line = trim(std::string(std::string_view(piece)));
-    if (!line.empty() && line.front() != '#') {
-      settings.push_back(parse_line(line, fmt::format("line {} of {}", line_number, path)));
+    if (line.empty() || line.front() == '#') {
+      continue;
     }
+    const auto setting = parse_line(line, fmt::format("line {} of {}", line_number, path));
+    if (!setting) {
+      return std::unexpected(setting.error());
+    }
+    settings.push_back(*setting);
   }
   return settings;
 }
 
-std::vector<Setting> read_settings(const std::string& path) {
+std::expected<std::vector<Setting>, std::string> read_settings(const std::string& path) {
   const auto bytes = store::read_file(path, config_bytes_max);
   if (!bytes) {
-    throw UsageError(fmt::format("-config: {} {}", path, bytes.error().message()));
+    return std::unexpected(fmt::format("-config: {} {}", path, bytes.error().message()));
   }
   return parse_settings(*bytes, path);
 }

@@ -17,7 +17,9 @@ using namespace graftd;
 
 namespace {
 
-std::vector<Setting> parse_text(const std::string& text) { return parse_settings(text, "x.conf"); }
+std::vector<Setting> parse_text(const std::string& text) {
+  return parse_settings(text, "x.conf").value();
+}
 
 struct TempConfigFile {
   explicit TempConfigFile(const std::string& text) {
@@ -68,11 +70,9 @@ TEST_CASE("a file has one setting per line, with comments, spaces and quotes") {
   CHECK(settings[1].value == "a:1,b:2");
   CHECK(settings[2].value == " x ");
   CHECK(settings[3].value.empty());
-  CHECK_THROWS_WITH_AS(
-      parse_text("id: node0\n"),
-      "line 1 of x.conf: \"id: node0\" is not a setting; write name = value, as in "
-      "haddr = 0.0.0.0:11000",
-      UsageError);
+  CHECK(parse_settings("id: node0\n", "x.conf").error_or("") ==
+        "line 1 of x.conf: \"id: node0\" is not a setting; write name = value, as in "
+        "haddr = 0.0.0.0:11000");
 }
 
 TEST_CASE("a comment may follow a value, and a value may contain #") {
@@ -126,10 +126,9 @@ TEST_CASE("an error in the file is reported with its line number") {
         std::string::npos);
   CHECK(config_error("config = x").ends_with("put all settings in this file"));
   CHECK(config_error("chaos = perhaps").find("neither true nor false") != std::string::npos);
-  CHECK_THROWS_WITH_AS(read_settings("/nowhere/x.conf"),
-                       "-config: /nowhere/x.conf cannot be read: No such file or directory",
-                       UsageError);
-  CHECK_THROWS_AS(read_settings("/tmp"), UsageError);
+  CHECK(read_settings("/nowhere/x.conf").error_or("") ==
+        "-config: /nowhere/x.conf cannot be read: No such file or directory");
+  CHECK_FALSE(read_settings("/tmp").has_value());
   CHECK(usage_error({"node", "-config", "/nowhere/x.conf"}).ends_with("No such file or directory"));
   CHECK(usage_error({"node", "-config", "/tmp"}) == "-config: /tmp cannot be read: Is a directory");
   CHECK(usage_error({"node", "-config="}).ends_with("No such file or directory"));
