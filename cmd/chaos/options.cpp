@@ -359,9 +359,6 @@ void declare_chaos(cli::Command& graftd, cli::OptionsHandler<Options> handler) {
                           .operands = std::string(subcommand.operands),
                           .summary = std::string(subcommand.summary),
                           .examples = std::string(subcommand.example)};
-    if (subcommand.name == "clear") {
-      spec.hidden_aliases = {"heal"};
-    }
     declare_flags(chaos.add_command(std::move(spec)), subcommand.flags, options);
   }
 }

@@ -466,7 +466,6 @@ TEST_CASE("help has an example for each fault") {
     CHECK(shell({subcommand, "-help"}) == 0);
     CHECK(testing::contains(shell.out, std::string("Example:\n  graftd chaos ") + subcommand));
   }
-  CHECK(shell({"heal"}) == 0);
 }
 
 TEST_CASE("status does not report a fault without counters as missing") {
