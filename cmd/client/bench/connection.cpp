@@ -6,6 +6,7 @@
 #include <boost/beast/http/read.hpp>
 #include <fmt/format.h>
 
+#include <array>
 #include <stdexcept>
 #include <utility>
 
@@ -19,6 +20,11 @@ using boost::system::error_code;
 constexpr std::uint64_t response_bytes_max = 8 << 20;
 
 }  // namespace
+
+std::string_view label_of(TransportError error) {
+  constexpr std::array<std::string_view, 3> labels = {"refused", "timed out", "broken"};
+  return labels.at(std::to_underlying(error));
+}
 
 std::vector<Target> resolve_targets(const std::vector<HostPort>& endpoints) {
   constexpr Duration lookup_timeout = std::chrono::seconds(30);
@@ -63,7 +69,7 @@ void Connection::check_deadline(std::chrono::steady_clock::time_point now) {
     error_code ignored;
     socket_.close(ignored);
     if (connector_.is_connecting()) {
-      fail(connector_.give_up(), "refused");
+      fail(connector_.give_up(), TransportError::refused);
     }
   }
 }
@@ -72,7 +78,7 @@ void Connection::connect() {
   connector_.connect(
       targets_[target_index_].addresses.get(), deadline_, [this](net::Connector::Result result) {
         if (!result) {
-          return fail(result.error(), "refused");
+          return fail(result.error(), TransportError::refused);
         }
         const tcp protocol = result->local_endpoint().protocol();
         socket_.next_layer().assign(protocol, result->release());
@@ -95,7 +101,7 @@ void Connection::handshake() {
                             if (result.status == tls::HandshakeResult::Status::established) {
                               write();
                             } else {
-                              fail({}, "refused");
+                              fail({}, TransportError::refused);
                             }
                           });
 }
@@ -104,7 +110,7 @@ void Connection::write() {
   boost::asio::async_write(
       socket_, boost::asio::buffer(request_), [this](const error_code& ec, std::size_t) {
         if (ec) {
-          return fail(ec, "broken");
+          return fail(ec, TransportError::broken);
         }
         read();
       });
@@ -115,7 +121,7 @@ void Connection::read() {
   parser_->body_limit(response_bytes_max);
   beast_http::async_read(socket_, buffer_, *parser_, [this](const error_code& ec, std::size_t) {
     if (ec) {
-      return fail(ec, "broken");
+      return fail(ec, TransportError::broken);
     }
     on_response();
   });
@@ -129,10 +135,10 @@ void Connection::on_response() {
     socket_.close(ignored);
     connected_ = false;
   }
-  on_complete_("");
+  on_complete_({});
 }
 
-void Connection::fail(const error_code& ec, std::string_view error_class) {
+void Connection::fail(const error_code& ec, TransportError error) {
   error_code ignored;
   socket_.close(ignored);
   buffer_.clear();
@@ -143,7 +149,7 @@ void Connection::fail(const error_code& ec, std::string_view error_class) {
   if (ec == boost::asio::error::operation_aborted && !timed_out) {
     return;  // The benchmark is shutting down.
   }
-  on_complete_(timed_out ? "timed out" : error_class);
+  on_complete_(std::unexpected(timed_out ? TransportError::timed_out : error));
 }
 
 }  // namespace graftd::bench

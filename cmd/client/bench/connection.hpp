@@ -15,6 +15,8 @@
 #include <boost/beast/http/string_body.hpp>
 
 #include <chrono>
+#include <cstdint>
+#include <expected>
 #include <functional>
 #include <optional>
 #include <string>
@@ -34,6 +36,18 @@ struct Target {
 // lookups. Throws std::runtime_error if a name cannot be resolved.
 std::vector<Target> resolve_targets(const std::vector<HostPort>& endpoints);
 
+// Why a request received no response.
+enum class TransportError : std::uint8_t {
+  refused,  // The connect or the TLS handshake failed.
+  timed_out,
+  broken,  // A read or a write failed.
+};
+
+using TransportResult = std::expected<void, TransportError>;
+
+// Returns the label under which `error` is counted, such as "timed out".
+std::string_view label_of(TransportError error);
+
 // An asynchronous HTTP keep-alive connection with at most one request in flight. It connects on
 // demand, with TLS if the process has certificates, and switches to the next target after a
 // transport failure. Use it only on the event loop's thread, and do not move it while a request is
@@ -44,10 +58,8 @@ std::vector<Target> resolve_targets(const std::vector<HostPort>& endpoints);
 // the server under test. This class has no HTTP code of its own: Beast reads the response.
 class Connection {
  public:
-  // Called when a request finishes. `failure` is empty if a response with any status arrived.
-  // Otherwise it is "refused" (the connect or TLS handshake failed), "timed out" or "broken" (a
-  // read or write failed).
-  using CompletionHandler = std::function<void(std::string_view failure)>;
+  // Called when a request finishes. The result is a success if a response with any status arrived.
+  using CompletionHandler = std::function<void(TransportResult result)>;
 
   // Creates the connection on `loop` without connecting yet. The first request goes to
   // targets[first_target % targets.size()]. `targets` must not be empty and must outlive this
@@ -70,8 +82,8 @@ class Connection {
   void send();
 
   // Aborts the request in flight if it has exceeded the timeout at `now`; the request then
-  // completes with "timed out". The owner must call this periodically, which is cheaper than a
-  // timer per request.
+  // completes with TransportError::timed_out. The owner must call this periodically, which is
+  // cheaper than a timer per request.
   void check_deadline(std::chrono::steady_clock::time_point now);
 
   // Returns the HTTP status of the last response. Requires: the last request received a response.
@@ -93,7 +105,7 @@ class Connection {
   void read();
   void on_response();
   // Closes the socket, advances to the next target and reports the failure.
-  void fail(const boost::system::error_code& ec, std::string_view error_class);
+  void fail(const boost::system::error_code& ec, TransportError error);
 
   const std::vector<Target>& targets_;
   std::size_t target_index_;

@@ -173,11 +173,14 @@ http::Request make_delete_request(const Options& options, std::uint64_t number) 
   return request;
 }
 
-std::string classify_error(Api api, unsigned status, const std::string& body, bool is_read) {
+std::expected<void, std::string> validate_response(Api api,
+                                                   unsigned status,
+                                                   const std::string& body,
+                                                   bool is_read) {
   constexpr unsigned ok = 200;
   constexpr unsigned not_found = 404;
   if (status == ok || (api == Api::graftd && is_read && status == not_found)) {
-    return "";
+    return {};
   }
   std::string name = std::to_string(status);
   boost::system::error_code ec;
@@ -188,7 +191,7 @@ std::string classify_error(Api api, unsigned status, const std::string& body, bo
                                  : cli::field_text(parsed, "error");
     name += code == "-" ? "" : " " + code;
   }
-  return name;
+  return std::unexpected(name);
 }
 
 }  // namespace graftd::bench

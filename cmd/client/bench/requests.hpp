@@ -4,6 +4,7 @@
 #include "core/base/random.hpp"
 #include "net/http/message.hpp"
 
+#include <expected>
 #include <string>
 #include <string_view>
 
@@ -77,9 +78,12 @@ std::string key_name(const Options& options, std::uint64_t number);
 // Returns the request that deletes the benchmark key with this number.
 http::Request make_delete_request(const Options& options, std::uint64_t number);
 
-// Returns the label under which a failed response is counted: the HTTP status, followed by the
-// error code from `body` if there is one, as in "503 no_quorum" or "504". Returns an empty string
-// for a success, which includes reading a key that does not exist.
-std::string classify_error(Api api, unsigned status, const std::string& body, bool is_read);
+// Succeeds if the response reports a success, which includes reading a key that does not exist.
+// The error is the label under which the failure is counted: the HTTP status, followed by the error
+// code from `body` if there is one, as in "503 no_quorum" or "504".
+std::expected<void, std::string> validate_response(Api api,
+                                                   unsigned status,
+                                                   const std::string& body,
+                                                   bool is_read);
 
 }  // namespace graftd::bench

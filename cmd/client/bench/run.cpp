@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <csignal>
+#include <expected>
 #include <memory>
 
 namespace graftd::bench {
@@ -16,6 +17,9 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 using boost::system::error_code;
+
+// The result of one request. The error is the label under which the failure is counted.
+using Outcome = std::expected<void, std::string>;
 
 constexpr Duration error_backoff = std::chrono::milliseconds(5);
 
@@ -68,8 +72,8 @@ class LoadGenerator {
     for (std::size_t i = 0; i < workers_.size(); ++i) {
       Worker& worker = workers_[i];
       worker.connection = std::make_unique<Connection>(
-          loop_, env_.targets, i, env_.timeout, [this, &worker](std::string_view transport_error) {
-            on_complete(worker, transport_error);
+          loop_, env_.targets, i, env_.timeout, [this, &worker](TransportResult transport) {
+            on_complete(worker, transport);
           });
       worker.backoff_timer = std::make_unique<boost::asio::steady_timer>(loop_);
       if (options_.sessions) {
@@ -140,36 +144,39 @@ class LoadGenerator {
     worker.connection->send();
   }
 
-  void on_complete(Worker& worker, std::string_view transport_error) {
-    const std::string error =
-        transport_error.empty() ? response_error(worker) : std::string(transport_error);
-    const bool had_no_effect = !error.empty() && failed_without_effect(worker, transport_error);
+  void on_complete(Worker& worker, TransportResult transport) {
+    const Outcome outcome = outcome_of(worker, transport);
+    const bool had_no_effect = !outcome && failed_without_effect(worker, transport);
     if (!worker.is_read && !had_no_effect) {
       written_keys_.resize(std::max(written_keys_.size(), worker.key + 1));
       written_keys_[worker.key] = true;
     }
-    report_return(worker, transport_error, error, had_no_effect);
-    record_result(worker, error);
-    if (error.empty()) {
+    report_return(worker, outcome, had_no_effect);
+    record_result(worker, outcome);
+    if (outcome) {
       return schedule_next(worker);
     }
     worker.backoff_timer->expires_after(error_backoff);
     worker.backoff_timer->async_wait([this, &worker](const error_code&) { schedule_next(worker); });
   }
 
-  std::string response_error(const Worker& worker) const {
+  Outcome outcome_of(const Worker& worker, TransportResult transport) const {
+    if (!transport) {
+      return std::unexpected(std::string(label_of(transport.error())));
+    }
     const Connection& connection = *worker.connection;
     if (options_.api == Api::graftd && !connection.is_from_node()) {
-      return fmt::format("{} from a server that is not graftd", connection.status());
+      return std::unexpected(
+          fmt::format("{} from a server that is not graftd", connection.status()));
     }
-    return classify_error(options_.api, connection.status(), connection.body(), worker.is_read);
+    return validate_response(options_.api, connection.status(), connection.body(), worker.is_read);
   }
 
   // Returns true if the failed request definitely did not change the store. In etcd's API, 503
   // is no proof of that, because it is also the status of a write that timed out.
-  bool failed_without_effect(const Worker& worker, std::string_view transport_error) const {
-    if (!transport_error.empty()) {
-      return transport_error == "refused";
+  bool failed_without_effect(const Worker& worker, TransportResult transport) const {
+    if (!transport) {
+      return transport.error() == TransportError::refused;
     }
     const Connection& connection = *worker.connection;
     return cli::is_definite_failure(connection.status(),
@@ -186,16 +193,13 @@ class LoadGenerator {
                        : env_.reporter->emit_invoke("put", requests_.key(), requests_.value());
   }
 
-  void report_return(const Worker& worker,
-                     std::string_view transport_error,
-                     const std::string& error,
-                     bool had_no_effect) {
+  void report_return(const Worker& worker, const Outcome& outcome, bool had_no_effect) {
     if (worker.operation_id == 0) {
       return;
     }
-    constexpr unsigned not_found = 404;
-    const bool missing = transport_error.empty() && worker.connection->status() == not_found;
-    if (error.empty()) {
+    if (outcome) {
+      constexpr unsigned not_found = 404;
+      const bool missing = worker.connection->status() == not_found;
       std::optional<std::string_view> value;
       if (worker.is_read && !missing) {
         value = worker.connection->body();
@@ -206,16 +210,16 @@ class LoadGenerator {
     env_.reporter->emit_return(worker.operation_id, had_no_effect ? "refused" : "unknown");
   }
 
-  void record_result(const Worker& worker, const std::string& error) {
+  void record_result(const Worker& worker, const Outcome& outcome) {
     // Use the start of this event loop iteration, so that the time spent on other responses in the
     // same iteration does not count as latency.
     const Clock::time_point now = std::max(loop_clock_.iteration_start(), worker.scheduled_at);
-    result_.any_succeeded |= error.empty();
+    result_.any_succeeded |= outcome.has_value();
     if (worker.scheduled_at < measured_from_) {
       return;
     }
-    if (!error.empty()) {
-      ++result_.errors[error];
+    if (!outcome) {
+      ++result_.errors[outcome.error()];
       return;
     }
     const auto latency = std::chrono::duration_cast<Duration>(now - worker.scheduled_at);

@@ -82,14 +82,16 @@ TEST_CASE("requests for etcd go to its JSON gateway") {
 }
 
 TEST_CASE("errors are classified by the status and the server's error code") {
-  CHECK(classify_error(Api::graftd, 200, "", false).empty());
-  CHECK(classify_error(Api::graftd, 404, "", true).empty());
-  CHECK(classify_error(Api::graftd, 404, "", false) == "404");
-  CHECK(classify_error(Api::graftd, 503, R"({"error":{"code":"no_quorum"}})", true) ==
-        "503 no_quorum");
-  CHECK(classify_error(Api::etcd, 503, R"({"error":"no leader","code":14})", true) ==
-        "503 no leader");
-  CHECK(classify_error(Api::etcd, 404, "not JSON", true) == "404");
+  CHECK(validate_response(Api::graftd, 200, "", false));
+  CHECK(validate_response(Api::graftd, 404, "", true));
+  CHECK(validate_response(Api::graftd, 404, "", false).error_or("") == "404");
+  CHECK(
+      validate_response(Api::graftd, 503, R"({"error":{"code":"no_quorum"}})", true).error_or("") ==
+      "503 no_quorum");
+  CHECK(
+      validate_response(Api::etcd, 503, R"({"error":"no leader","code":14})", true).error_or("") ==
+      "503 no leader");
+  CHECK(validate_response(Api::etcd, 404, "not JSON", true).error_or("") == "404");
 }
 
 TEST_CASE("invalid bench flags are rejected, and other subcommands reject bench flags") {
