@@ -4,9 +4,12 @@
 
 #include <array>
 #include <atomic>
+#include <bit>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
+#include <vector>
 
 namespace graftd::net {
 
@@ -34,9 +37,23 @@ constexpr std::array<std::int64_t, count> doubling_bounds_us(std::int64_t first_
   return bounds;
 }
 
-// A latency histogram with fixed buckets, by default from 50 microseconds to 10 seconds. It is
-// meant for hot paths, so it neither allocates nor reads a clock. Only one thread may call
-// observe(); any thread may call snapshot().
+// Returns the bounds of buckets that divide each power of two below 2^`bits` microseconds into
+// `steps` equal parts, as HdrHistogram does. A bucket is thus at most 1/`steps` as wide as its
+// values, and the values below 2 * `steps` have a bucket each.
+template <std::size_t steps, std::size_t bits>
+constexpr auto log_linear_bounds_us() {
+  static_assert(std::has_single_bit(steps));
+  std::array<std::int64_t, steps*(bits + 1 - std::size_t{std::countr_zero(steps)})> bounds{};
+  for (std::size_t i = 1; i < bounds.size(); ++i) {
+    const std::size_t doublings = i < steps ? 0 : i / steps - 1;
+    bounds[i] = bounds[i - 1] + (std::int64_t{1} << doublings);
+  }
+  return bounds;
+}
+
+// A latency histogram with fixed buckets, by default from 50 microseconds to 10 seconds. Only one
+// thread may call observe(), which is meant for hot paths and neither allocates nor reads a clock.
+// Any thread may take a Snapshot, which has the arithmetic.
 class Histogram {
  public:
   // The inclusive upper bound of each default bucket, in microseconds. One more bucket counts all
@@ -59,29 +76,40 @@ class Histogram {
                                                                    5'000'000,
                                                                    10'000'000};
 
-  // A copy of a histogram's bucket counts and sum at one point in time.
+  // The shortest and the longest duration that a bucket counts.
+  struct Bucket {
+    std::int64_t min_us = 0;
+    std::int64_t max_us = 0;
+
+    std::int64_t midpoint_us() const { return (min_us + max_us + 1) / 2; }
+  };
+
+  // A copy of a histogram's bucket counts and sum at one point in time. Not thread-safe.
   struct Snapshot {
-    // The number of observations in each bucket (not cumulative). The bucket after the last bound
-    // is unbounded, and any further ones are unused.
-    std::array<std::uint64_t, upper_bounds_us.size() + 1> counts = {};
-    std::uint64_t sum_us = 0;  // The sum of all observed durations, in microseconds.
     std::span<const std::int64_t> bounds_us = upper_bounds_us;
+    // The number of observations in each bucket (not cumulative). The last bucket is unbounded.
+    std::vector<std::uint64_t> counts = std::vector<std::uint64_t>(bounds_us.size() + 1);
+    std::uint64_t sum_us = 0;  // The sum of all observed durations, in microseconds.
 
     // Records one duration, for a histogram that no other thread reads.
     void observe(Duration elapsed);
     // Returns the total number of observations in all buckets.
     std::uint64_t count() const;
+    // Returns the range of `counts[index]`. The unbounded bucket has that of the one before it.
+    Bucket bucket(std::size_t index) const;
+    // Returns the bucket of the shortest duration that at least `percent` percent of the
+    // observations do not exceed, or nullopt if there are none. Requires: 0 <= percent <= 100.
+    std::optional<Bucket> percentile(double percent) const;
     // Adds the counts and the sum of `other`, which must have the same bounds.
     Snapshot& operator+=(const Snapshot& other);
+    // Returns the observations that were made after `earlier`, a snapshot of the same histogram.
+    Snapshot since(const Snapshot& earlier) const;
   };
 
   Histogram() = default;
 
   // Creates a histogram with the ascending `bounds_us`, which must have static storage duration.
-  template <std::size_t count>
-  explicit Histogram(const std::array<std::int64_t, count>& bounds_us) : bounds_us_(bounds_us) {
-    static_assert(count <= upper_bounds_us.size());
-  }
+  explicit Histogram(std::span<const std::int64_t> bounds_us) : bounds_us_(bounds_us) {}
 
   // Records one duration; a negative one counts as zero. Only one thread may call it.
   void observe(Duration elapsed);
@@ -91,7 +119,7 @@ class Histogram {
 
  private:
   std::span<const std::int64_t> bounds_us_ = upper_bounds_us;
-  std::array<Counter, upper_bounds_us.size() + 1> counts_;
+  std::vector<Counter> counts_ = std::vector<Counter>(bounds_us_.size() + 1);
   Counter sum_us_;
 };
 

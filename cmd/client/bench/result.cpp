@@ -7,12 +7,13 @@
 
 #include <algorithm>
 #include <array>
-#include <bit>
-#include <cmath>
 
 namespace graftd::bench {
 
 namespace {
+
+// Each bucket is at most 1/128 as wide as its values. The range is about 12 days.
+constexpr auto latency_bounds_us = net::log_linear_bounds_us<128, 40>();
 
 struct Percentile {
   const char* name;
@@ -24,7 +25,7 @@ constexpr std::array<Percentile, 4> percentiles = {
 
 double to_seconds(Duration duration) { return std::chrono::duration<double>(duration).count(); }
 
-double per_second(const LatencyHistogram& latencies, Duration elapsed) {
+double per_second(const Latencies& latencies, Duration elapsed) {
   return elapsed > Duration(0) ? static_cast<double>(latencies.count()) / to_seconds(elapsed) : 0;
 }
 
@@ -32,7 +33,7 @@ std::string format_ms(Duration duration) {
   return fmt::format("{:.2f}", to_seconds(duration) * 1e3);
 }
 
-cli::Row latency_row(const char* name, const LatencyHistogram& latencies, Duration elapsed) {
+cli::Row latency_row(const char* name, const Latencies& latencies, Duration elapsed) {
   cli::Row row = {name,
                   std::to_string(latencies.count()),
                   fmt::format("{:.0f}", per_second(latencies, elapsed)),
@@ -44,7 +45,7 @@ cli::Row latency_row(const char* name, const LatencyHistogram& latencies, Durati
   return row;
 }
 
-boost::json::object latency_json(const LatencyHistogram& latencies, Duration elapsed) {
+boost::json::object latency_json(const Latencies& latencies, Duration elapsed) {
   boost::json::object object;
   object["count"] = latencies.count();
   object["per_second"] = per_second(latencies, elapsed);
@@ -103,49 +104,21 @@ std::string to_json(const Result& result) {
   return boost::json::serialize(report) + "\n";
 }
 
-std::size_t LatencyHistogram::bucket_index(std::uint64_t value) {
-  constexpr std::size_t half = 1U << (exact_bits - 1);
-  const auto bits = static_cast<std::size_t>(std::bit_width(value));
-  if (bits <= exact_bits) {
-    return value;
-  }
-  const std::size_t shift = bits - exact_bits;
-  return shift * half + (value >> shift);
-}
+Latencies::Latencies() : histogram_{.bounds_us = latency_bounds_us} {}
 
-std::uint64_t LatencyHistogram::bucket_upper_bound(std::size_t bucket) {
-  constexpr std::size_t half = 1U << (exact_bits - 1);
-  if (bucket < 2 * half) {
-    return bucket;
-  }
-  const std::size_t shift = bucket / half - 1;
-  return ((bucket % half + half + 1) << shift) - 1;
-}
-
-void LatencyHistogram::add(Duration latency) {
-  constexpr std::uint64_t value_max = (std::uint64_t{1} << values_bits) - 1;
-  const auto value = static_cast<std::uint64_t>(std::max<Duration::rep>(latency.count(), 0));
-  ++counts_[bucket_index(std::min(value, value_max))];
-  ++count_;
-  sum_ += value;
+void Latencies::add(Duration latency) {
+  histogram_.observe(latency);
   max_ = std::max(max_, latency);
 }
 
-Duration LatencyHistogram::mean() const {
-  return Duration(count_ == 0 ? 0 : static_cast<Duration::rep>(sum_ / count_));
+Duration Latencies::mean() const {
+  const std::uint64_t samples = count();
+  return Duration(samples == 0 ? 0 : static_cast<Duration::rep>(histogram_.sum_us / samples));
 }
 
-Duration LatencyHistogram::percentile(double percent) const {
-  const auto rank =
-      static_cast<std::uint64_t>(std::ceil(static_cast<double>(count_) * percent / 100.0));
-  std::uint64_t cumulative = 0;
-  for (std::size_t bucket = 0; bucket < bucket_count && count_ > 0; ++bucket) {
-    cumulative += counts_[bucket];
-    if (cumulative >= std::max<std::uint64_t>(rank, 1)) {
-      return std::min(max_, Duration(bucket_upper_bound(bucket)));
-    }
-  }
-  return max_;
+Duration Latencies::percentile(double percent) const {
+  const std::optional<net::Histogram::Bucket> bucket = histogram_.percentile(percent);
+  return bucket ? std::min(max_, Duration(bucket->max_us)) : Duration(0);
 }
 
 }  // namespace graftd::bench

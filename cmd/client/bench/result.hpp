@@ -1,8 +1,8 @@
 #pragma once
 
 #include "core/base/types.hpp"
+#include "net/histogram.hpp"
 
-#include <array>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -12,14 +12,15 @@
 
 namespace graftd::bench {
 
-// A latency histogram with constant memory use, modeled on HdrHistogram. A bucket is at most 1/128
-// as wide as its values, so percentiles are overestimated by at most 0.8%.
-class LatencyHistogram {
+// The latencies of one kind of request. Percentiles are overestimated by at most 0.8%.
+class Latencies {
  public:
+  Latencies();
+
   // Records one latency. A negative value counts as 0.
   void add(Duration latency);
 
-  std::uint64_t count() const { return count_; }
+  std::uint64_t count() const { return histogram_.count(); }
 
   // Returns the mean of the recorded latencies, or 0 if there are none.
   Duration mean() const;
@@ -33,24 +34,14 @@ class LatencyHistogram {
   Duration percentile(double percent) const;
 
  private:
-  static constexpr std::size_t values_bits = 40;  // The range is 2^40 microseconds, about 12 days.
-  static constexpr std::size_t exact_bits = 8;    // Values below 2^8 microseconds are exact.
-  static constexpr std::size_t bucket_count =
-      (1U << exact_bits) + (values_bits - exact_bits) * (1U << (exact_bits - 1));
-
-  static std::size_t bucket_index(std::uint64_t value);
-  static std::uint64_t bucket_upper_bound(std::size_t bucket);
-
-  std::array<std::uint64_t, bucket_count> counts_ = {};
-  std::uint64_t count_ = 0;
-  std::uint64_t sum_ = 0;
+  net::Histogram::Snapshot histogram_;
   Duration max_ = Duration(0);
 };
 
 // The measurements of one run of `graftd client bench`. They exclude the warm-up unless noted.
 struct Result {
-  LatencyHistogram writes;                                   // Latencies of successful writes.
-  LatencyHistogram reads;                                    // Latencies of successful reads.
+  Latencies writes;                                          // Latencies of successful writes.
+  Latencies reads;                                           // Latencies of successful reads.
   std::map<std::string, std::uint64_t, std::less<>> errors;  // Counts by error label.
   Duration elapsed = Duration(0);                            // The length of the measured period.
   Duration longest_gap = Duration(0);  // The longest time without a successful request.

@@ -28,14 +28,31 @@ constexpr std::size_t backlog_samples_max = 3600;
 // A leader that was just elected or resumed has this long to collect responses.
 constexpr Duration first_responses_time = std::chrono::milliseconds(500);
 
+using LatencySnapshot = net::Histogram::Snapshot;
+
 // Returns the part of `total` that falls into the latency window, and advances the window.
-LatencyCounts advance_window(std::deque<LatencyCounts>& earlier, const LatencyCounts& total) {
-  const LatencyCounts recent = total.since(earlier.front());
-  earlier.push_back(total);
+LatencySnapshot advance_window(std::deque<LatencySnapshot>& earlier, LatencySnapshot total) {
+  LatencySnapshot recent = total.since(earlier.front());
+  earlier.push_back(std::move(total));
   if (earlier.size() > health::latency_window_seconds) {
     earlier.pop_front();
   }
   return recent;
+}
+
+std::optional<std::int64_t> percentile_us(const LatencySnapshot& latencies, double percent) {
+  return latencies.percentile(percent).transform(&net::Histogram::Bucket::midpoint_us);
+}
+
+// Estimates the sum of the durations that are at least `min_us` long.
+std::int64_t sum_from_us(const LatencySnapshot& latencies, std::int64_t min_us) {
+  std::int64_t sum_us = 0;
+  for (std::size_t i = 0; i < latencies.counts.size(); ++i) {
+    if (const std::int64_t midpoint_us = latencies.bucket(i).midpoint_us(); midpoint_us >= min_us) {
+      sum_us += static_cast<std::int64_t>(latencies.counts[i]) * midpoint_us;
+    }
+  }
+  return sum_us;
 }
 
 std::optional<std::int64_t> lower_median(std::vector<std::int64_t> values) {
@@ -430,11 +447,11 @@ void HealthReporter::add_trends(const Inputs& inputs, health::MemberReport& repo
 }
 
 void HealthReporter::add_latencies(const Inputs& inputs, health::MemberReport& report) {
-  const LatencyCounts writes = advance_window(earlier_writes_, writes_);
-  report.fsyncs = writes.count();
-  report.fsync_p50_us = writes.percentile_us(50);
-  report.fsync_p99_us = writes.percentile_us(99);
-  report.fsync_slow_us = writes.sum_from_us(health::slow_fsync_us);
+  const LatencySnapshot writes = advance_window(earlier_writes_, writes_.snapshot());
+  report.fsyncs = to_metric(writes.count());
+  report.fsync_p50_us = percentile_us(writes, 50);
+  report.fsync_p99_us = percentile_us(writes, 99);
+  report.fsync_slow_us = sum_from_us(writes, health::slow_fsync_us);
   if (writing_since_) {
     report.fsync_pending_us = (inputs.now.mono - std::max(*writing_since_, running_since_)).count();
   }
@@ -442,9 +459,10 @@ void HealthReporter::add_latencies(const Inputs& inputs, health::MemberReport& r
     report.fsync_p99_us = std::max(report.fsync_p99_us.value_or(0), report.fsync_pending_us);
   }
   const std::chrono::duration<double> interval = inputs.now.mono - reported_at_;
-  const std::int64_t completed = inputs.requests.count() - earlier_requests_.back().count();
+  LatencySnapshot requests = inputs.requests.snapshot();
+  const std::uint64_t completed = requests.count() - earlier_requests_.back().count();
   report.requests = std::llround(static_cast<double>(completed) / std::max(interval.count(), 1.0));
-  report.request_p99_us = advance_window(earlier_requests_, inputs.requests).percentile_us(99);
+  report.request_p99_us = percentile_us(advance_window(earlier_requests_, std::move(requests)), 99);
 }
 
 void HealthReporter::add_peers(const Inputs& inputs, health::MemberReport& report) {

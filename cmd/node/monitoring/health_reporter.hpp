@@ -2,13 +2,14 @@
 
 #include "cmd/cli/logging/recurring_warnings.hpp"
 #include "cmd/node/monitoring/largest_prefix.hpp"
-#include "cmd/node/monitoring/latency_counts.hpp"
+#include "cmd/node/monitoring/request_stats.hpp"
 #include "core/base/types.hpp"
 #include "core/event/event.hpp"
 #include "core/kv/request.hpp"
 #include "core/raft/message.hpp"
 #include "net/clients/activity.hpp"
 #include "net/health/member_report.hpp"
+#include "net/histogram.hpp"
 #include "net/peers/link_faults.hpp"
 #include "net/peers/stats.hpp"
 
@@ -37,8 +38,9 @@ class HealthReporter {
     const kv::StatusResponse& status;
     const kv::MembersResponse& members;
     const std::map<NodeId, peers::LinkHealth>& links;
-    const LatencyCounts& requests;  // All client reads and writes since the node started.
-    Duration starved_time{};        // The total since then.
+    // All client reads and writes since the node started, with the buckets `report_bounds_us`.
+    const net::Histogram& requests;
+    Duration starved_time{};  // The total since the node started.
     std::optional<std::uint64_t> disk_free_bytes{};
     net::Activity::Outliers outliers{};
     std::optional<LargestPrefix::Result> largest_prefix{};
@@ -116,10 +118,11 @@ class HealthReporter {
   Instant pause_ended_at_;
   std::optional<Instant> writing_since_;
   bool is_disk_full_ = false;
-  LatencyCounts writes_;
-  // Copies of the counts at the previous reports, oldest first.
-  std::deque<LatencyCounts> earlier_writes_{LatencyCounts()};
-  std::deque<LatencyCounts> earlier_requests_{LatencyCounts()};
+  net::Histogram writes_{report_bounds_us};
+  // The latencies at the previous reports, oldest first.
+  std::deque<net::Histogram::Snapshot> earlier_writes_{net::Histogram::Snapshot{report_bounds_us}};
+  std::deque<net::Histogram::Snapshot> earlier_requests_{
+      net::Histogram::Snapshot{report_bounds_us}};
   Term leader_term_;  // The latest term in which this node knew a leader.
   Instant leader_since_;
   std::optional<Instant> leaderless_since_;

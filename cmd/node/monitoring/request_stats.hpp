@@ -1,6 +1,5 @@
 #pragma once
 
-#include "cmd/node/monitoring/latency_counts.hpp"
 #include "core/base/types.hpp"
 #include "core/kv/request.hpp"
 #include "net/histogram.hpp"
@@ -9,6 +8,10 @@
 #include <cstdint>
 
 namespace graftd::node {
+
+// The buckets for the percentiles of the health report, up to about an hour. Their midpoints have
+// an error of about 3%; the buckets that Prometheus scrapes are too wide for that.
+inline constexpr auto report_bounds_us = net::log_linear_bounds_us<16, 32>();
 
 // The class of a client request in the latency metrics. A `write` waits for a quorum to persist it,
 // a linearizable `read` for a quorum to confirm the leader, and a `local_read` only for this node.
@@ -30,7 +33,7 @@ class RequestStats {
   }
 
   // Returns the latencies of all reads and writes, including the failed ones.
-  const LatencyCounts& key_requests() const { return key_requests_; }
+  const net::Histogram& key_requests() const { return key_requests_; }
 
   // Returns the number of writes that Raft did not commit in time. Writes that were rejected for
   // their content or for a limit do not count.
@@ -38,7 +41,7 @@ class RequestStats {
 
  private:
   std::uint64_t failed_proposals_ = 0;
-  LatencyCounts key_requests_;
+  net::Histogram key_requests_{report_bounds_us};
   std::array<net::Histogram, 4> latencies_;
 };
 

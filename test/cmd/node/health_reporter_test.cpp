@@ -27,7 +27,7 @@ struct ReportingNode {
   kv::StatusResponse status;
   kv::MembersResponse members;
   std::map<NodeId, peers::LinkHealth> links;
-  LatencyCounts requests;
+  net::Histogram requests{report_bounds_us};
   std::vector<health::LimitUse> limits;
   logging::RecurringWarnings warnings;
 };

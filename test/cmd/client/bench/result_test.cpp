@@ -8,14 +8,14 @@
 #include <cmath>
 #include <vector>
 
-// Tests the benchmark's latency histogram.
+// Tests the benchmark's latency statistics.
 
 namespace graftd::bench {
 namespace {
 
 TEST_CASE("percentiles are those of the sorted values, at most 0.8 % too high") {
   Random random(7);
-  LatencyHistogram latencies;
+  Latencies latencies;
   std::vector<std::uint64_t> values;
   for (int i = 0; i < 20'000; ++i) {
     // The values cover all magnitudes up to 2^36 microseconds.
@@ -37,7 +37,7 @@ TEST_CASE("percentiles are those of the sorted values, at most 0.8 % too high") 
 }
 
 TEST_CASE("an empty histogram reports zero, small values are exact, and outliers are kept") {
-  LatencyHistogram latencies;
+  Latencies latencies;
   CHECK(latencies.percentile(99) == Duration(0));
   CHECK(latencies.mean() == Duration(0));
   for (int i = 1; i <= 100; ++i) {
