@@ -12,7 +12,7 @@
 #include "cmd/node/options/sizing.hpp"
 #include "cmd/node/preflight/preflight.hpp"
 #include "cmd/node/process.hpp"
-#include "cmd/node/serving/client_server.hpp"
+#include "cmd/node/serving/client_settings.hpp"
 #include "cmd/subcommands.hpp"
 #include "net/http/fd_limit.hpp"
 #include "store/heap.hpp"

@@ -25,6 +25,7 @@
 #include "cmd/node/process.hpp"
 #include "cmd/node/serving/auth.hpp"
 #include "cmd/node/serving/client_server.hpp"
+#include "cmd/node/serving/in_flight_requests.hpp"
 #include "cmd/node/serving/shutdown.hpp"
 #include "cmd/node/stats.hpp"
 #include "cmd/node/storage/disk_threads.hpp"

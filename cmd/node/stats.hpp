@@ -4,6 +4,7 @@
 #include "cmd/node/monitoring/metrics.hpp"
 #include "cmd/node/options/options.hpp"
 #include "cmd/node/serving/client_server.hpp"
+#include "cmd/node/serving/in_flight_requests.hpp"
 #include "cmd/node/storage/disk_threads.hpp"
 #include "core/event/event.hpp"
 #include "core/replica/replica.hpp"

@@ -4,7 +4,7 @@
 #include "cmd/node/cluster/open_store.hpp"
 #include "cmd/node/cluster/peer_query.hpp"
 #include "cmd/node/options/options.hpp"
-#include "cmd/node/serving/client_server.hpp"
+#include "cmd/node/serving/callbacks.hpp"
 #include "cmd/node/serving/shutdown.hpp"
 #include "core/replica/replica.hpp"
 #include "net/peers/network_thread.hpp"

@@ -9,7 +9,7 @@
 #include "cmd/node/log/messages.hpp"
 #include "cmd/node/options/sizing.hpp"
 #include "cmd/node/preflight/etcd_voters.hpp"
-#include "cmd/node/serving/client_server.hpp"
+#include "cmd/node/serving/client_settings.hpp"
 #include "core/text/byte_size.hpp"
 #include "core/text/host_port.hpp"
 #include "core/time/duration.hpp"

@@ -2,6 +2,7 @@
 
 #include "cmd/node/log/operator_log.hpp"
 #include "cmd/node/log/sd_notify.hpp"
+#include "cmd/node/serving/callbacks.hpp"
 #include "cmd/node/serving/client_server.hpp"
 #include "core/replica/replica_loop.hpp"
 #include "net/peers/network_thread.hpp"

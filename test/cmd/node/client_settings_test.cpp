@@ -1,4 +1,4 @@
-#include "cmd/node/serving/client_server.hpp"
+#include "cmd/node/serving/client_settings.hpp"
 
 #include "test/net/http/fixture.hpp"
 
