@@ -16,7 +16,6 @@
 #include "cmd/subcommands.hpp"
 #include "net/http/fd_limit.hpp"
 #include "store/heap.hpp"
-#include "store/state/earlier_layout.hpp"
 
 #include <fmt/format.h>
 
@@ -102,7 +101,6 @@ int run_node(const Options& initial_options) {
     reject_part_of_directory(initial_options.data_directory);
     store::DataDirectory directory(initial_options.member_directory());
     directory.check_format();
-    store::state::reject_earlier_layout(directory);
     Options options = initial_options;
     options.id = choose_node_id(options, directory);
     logging::initialize(options.id.text, options.log_level, options.log_format);

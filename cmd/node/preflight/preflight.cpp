@@ -23,7 +23,6 @@
 #include "net/tls/certificates.hpp"
 #include "store/data_directory.hpp"
 #include "store/etcd/fence.hpp"
-#include "store/state/earlier_layout.hpp"
 
 #include <boost/json.hpp>
 #include <fmt/format.h>
@@ -247,7 +246,6 @@ Findings check_contents(const Options& options) {
     std::optional<store::DataDirectory> directory;
     if (std::error_code ignored; files::exists(options.member_directory(), ignored)) {
       directory.emplace(options.member_directory()).check_format();
-      store::state::reject_earlier_layout(*directory);
     }
     const std::string database =
         find_etcd_database(options, directory ? read_record(*directory) : formation::Record{});
