@@ -67,6 +67,6 @@ struct Options {
 // subcommand calls `handler` with the parsed flags. Flags can also be set as GRAFTD_CHAOS_<FLAG>;
 // the prefix differs from the usual one because variables such as GRAFTD_ID configure the node that
 // runs in the same container.
-void declare_chaos(cli::Command& graftd, cli::OptionsHandler<Options> handler);
+void declare_chaos(cli::Command& graftd, const cli::OptionsHandler<Options>& handler);
 
 }  // namespace graftd::chaos
