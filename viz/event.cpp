@@ -2,6 +2,7 @@
 
 #include "core/hash/digest.hpp"
 #include "core/text/json_writer.hpp"
+#include "core/text/number.hpp"
 #include "viz/json_value.hpp"
 
 #include <boost/json/array.hpp>
@@ -10,7 +11,6 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <utility>
 
 namespace graftd::viz {
@@ -50,10 +50,8 @@ std::uint64_t get_count(const Details& details, std::string_view field) {
 }
 
 std::optional<std::uint64_t> parse_digest(std::string_view text) {
-  std::uint64_t value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value, 16);
-  return error == std::errc() && end == text.data() + text.size() ? std::optional(value)
-                                                                  : std::nullopt;
+  const auto digest = parse_number<std::uint64_t>(text, 16);
+  return digest ? std::optional(*digest) : std::nullopt;
 }
 
 std::optional<std::uint64_t> get_digest(const Details& details, std::string_view field) {
@@ -279,14 +277,11 @@ void parse_message_id(std::string_view id, MessageEvent& message) {
   if (last == std::string_view::npos || middle == std::string_view::npos) {
     return;
   }
-  const auto parse_number = [](std::string_view text) {
-    std::uint64_t value = 0;
-    std::from_chars(text.data(), text.data() + text.size(), value);
-    return value;
-  };
+  std::string_view incarnation = id.substr(middle + 1, last - middle - 1);
+  std::string_view seq = id.substr(last + 1);
   message.sender = truncate_utf8(id.substr(0, middle), name_bytes_max);
-  message.sender_incarnation = parse_number(id.substr(middle + 1, last - middle - 1));
-  message.seq = parse_number(id.substr(last + 1));
+  message.sender_incarnation = take_number<std::uint64_t>(incarnation).value_or(0);
+  message.seq = take_number<std::uint64_t>(seq).value_or(0);
 }
 
 MessageEvent::Kind parse_message_kind(std::string_view name) {
@@ -379,10 +374,8 @@ Body parse_fault(const Details& details, bool begins) {
     fault.peer = get_string(*params, "peer") == "*" ? "" : get_name(*params, "peer");
     fault.rpc = get_name(*params, "rpc");
     // A node writes its parameters as strings.
-    const std::string_view delay = get_string(*params, "delay_us");
-    std::uint32_t delay_us = 0;
-    std::from_chars(delay.data(), delay.data() + delay.size(), delay_us);
-    fault.delay_us = delay_us;
+    std::string_view delay = get_string(*params, "delay_us");
+    fault.delay_us = take_number<std::uint32_t>(delay).value_or(0);
   }
   return fault;
 }

@@ -1,6 +1,7 @@
 #include "viz/server/routes.hpp"
 
 #include "core/text/json_writer.hpp"
+#include "core/text/number.hpp"
 #include "net/auth/password_hash.hpp"
 #include "net/metrics/text.hpp"
 #include "viz/json_value.hpp"
@@ -16,7 +17,6 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <functional>
 #include <stop_token>
 #include <type_traits>
@@ -98,10 +98,8 @@ std::optional<std::uint64_t> query_number(const http::Request& request,
   if (!text) {
     return default_value;
   }
-  std::uint64_t value = 0;
-  const auto [end, error] = std::from_chars(text->data(), text->data() + text->size(), value);
-  return error == std::errc() && end == text->data() + text->size() ? std::optional(value)
-                                                                    : std::nullopt;
+  const auto number = parse_number<std::uint64_t>(*text);
+  return number ? std::optional(*number) : std::nullopt;
 }
 
 http::Response ok_response(const json::object& body) {

@@ -1,5 +1,6 @@
 #include "viz/keys/archive/console.hpp"
 
+#include "core/text/number.hpp"
 #include "core/time/time_format.hpp"
 #include "core/time/timestamp.hpp"
 #include "net/encoding/json_text.hpp"
@@ -8,24 +9,21 @@
 
 #include <boost/json.hpp>
 
-#include <charconv>
+#include <expected>
 #include <filesystem>
 
 namespace graftd::viz::archive {
 namespace {
 
-// Returns 0, which means the latest revision, if the parameter is missing or empty. Returns nullopt
-// if it is not a number.
-std::optional<Revision> revision_parameter(const http::Request& request, std::string_view name) {
+// Returns 0, which means the latest revision, if the parameter is missing or empty.
+std::expected<Revision, http::Response> revision_parameter(const http::Request& request,
+                                                           std::string_view name) {
   const std::string text = request.query_value(name).value_or("");
-  Revision revision;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), revision.value);
-  const bool is_number = error == std::errc() && end == text.data() + text.size();
-  return text.empty() || is_number ? std::optional(revision) : std::nullopt;
-}
-
-http::Response bad_revision() {
-  return http::bad_request("the revision must be a whole number, such as 42");
+  const auto number = parse_number<std::uint64_t>(text);
+  if (!number && !text.empty()) {
+    return std::unexpected(http::bad_request("the revision must be a whole number, such as 42"));
+  }
+  return Revision{number.value_or(0)};
 }
 
 // A backup never grows, and opening it reads all of it.
@@ -48,9 +46,9 @@ http::Response report_health(const std::string& path) {
 http::Response Console::open(const http::Request& request) {
   When at;
   if (request.query_value("revision")) {
-    const std::optional<Revision> revision = revision_parameter(request, "revision");
+    const auto revision = revision_parameter(request, "revision");
     if (!revision) {
-      return bad_revision();
+      return revision.error();
     }
     at.revision = *revision;
   } else if (const std::optional<std::string> time = request.query_value("time")) {
@@ -85,11 +83,11 @@ http::Response Console::answer(const http::Request& request) {
     if (request.path == "/vizor/archive/health") {
       return report_health(path_);
     }
-    const std::optional<Revision> revision = revision_parameter(request, "at_revision");
+    const auto revision = revision_parameter(request, "at_revision");
     if (!revision) {
-      return bad_revision();
+      return revision.error();
     }
-    const When at{.revision = revision,
+    const When at{.revision = *revision,
                   .generation = request.query_value("at_generation").value_or("")};
     if (!reader_ || reader_->moment().revision != at.revision ||
         reader_->moment().base->generation != at.generation) {

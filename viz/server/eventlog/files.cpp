@@ -1,6 +1,7 @@
 #include "viz/server/eventlog/files.hpp"
 
 #include "core/text/json_writer.hpp"
+#include "core/text/number.hpp"
 #include "viz/json_value.hpp"
 #include "viz/raft/check/check_files.hpp"
 #include "viz/server/ingest/native.hpp"
@@ -10,7 +11,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <charconv>
 #include <fcntl.h>
 #include <filesystem>
 #include <fstream>
@@ -40,10 +40,8 @@ std::int64_t parse_file_start_us(const std::string& name) {
       !name.starts_with(file_name_prefix) || !name.ends_with(file_name_suffix)) {
     return -1;
   }
-  std::int64_t value = -1;
-  const char* digits = name.data() + file_name_prefix.size();
-  const auto [end, error] = std::from_chars(digits, digits + timestamp_digits, value);
-  return error == std::errc() && end == digits + timestamp_digits ? value : -1;
+  const std::string digits = name.substr(file_name_prefix.size(), timestamp_digits);
+  return parse_number<std::int64_t>(digits).value_or(-1);
 }
 
 // Returns the number of bytes written, which is less than text.size() after an error.
@@ -129,10 +127,12 @@ void EventFiles::scan_directory() {
 }
 
 std::string EventFiles::file_path(const File& file) const {
-  std::string timestamp = std::to_string(file.start_us);
-  timestamp.insert(0, timestamp_digits - timestamp.size(), '0');
-  return fmt::format(
-      "{}/{}{}{}", options_.directory, file_name_prefix, timestamp, file_name_suffix);
+  return fmt::format("{}/{}{:0{}}{}",
+                     options_.directory,
+                     file_name_prefix,
+                     file.start_us,
+                     timestamp_digits,
+                     file_name_suffix);
 }
 
 void EventFiles::for_each_line(std::uint64_t bytes_max, const LineCallback& on_line) const {

@@ -1,6 +1,7 @@
 #include "viz/server/ingest/fault_description.hpp"
 
 #include "core/text/json_writer.hpp"
+#include "core/text/number.hpp"
 #include "core/time/duration.hpp"
 #include "viz/event.hpp"
 #include "viz/json_value.hpp"
@@ -8,8 +9,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
-#include <charconv>
 #include <cmath>
 #include <string_view>
 
@@ -76,19 +75,16 @@ std::string describe_messages(const Link& link, const std::string& rpc) {
 // negative.
 double numeric_param(const json::object& params, std::string_view field) {
   const std::string text = scalar_to_string(find_field(params, field));
-  double value = 0;
-  std::from_chars(text.data(), text.data() + text.size(), value);
+  std::string_view rest = text;
+  const double value = take_number<double>(rest).value_or(0);
   return std::isfinite(value) ? std::max(value, 0.0) : 0;
 }
 
 // Formats `value` with one decimal place, which is omitted if it is 0.
 std::string format_decimal(double value) {
-  std::array<char, 32> text{};
   const double tenths = std::min(std::round(value * 10), 1e15);
   const int digits = std::fmod(tenths, 10) == 0 ? 0 : 1;
-  const auto [end, error] = std::to_chars(
-      text.data(), text.data() + text.size(), tenths / 10, std::chars_format::fixed, digits);
-  return error == std::errc() ? std::string(text.data(), end) : std::string("?");
+  return fmt::format("{:.{}f}", tenths / 10, digits);
 }
 
 Duration duration_param(const json::object& params, std::string_view field) {
