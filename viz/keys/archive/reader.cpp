@@ -2,6 +2,7 @@
 
 #include "core/kv/inspection.hpp"
 #include "core/text/json_writer.hpp"
+#include "core/text/number.hpp"
 #include "core/time/time_format.hpp"
 #include "net/encoding/json_text.hpp"
 #include "net/rest/inspection.hpp"
@@ -12,7 +13,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cstdlib>
 #include <map>
 #include <utility>
 
@@ -25,18 +25,9 @@ using store::archive::Version;
 
 constexpr std::uint64_t page_bytes_max = 64 << 20;
 
-std::uint64_t number_parameter(const http::Request& request, std::string_view name) {
-  return std::strtoull(request.query_value(name).value_or("").c_str(), nullptr, 10);
-}
-
 bool is_enabled(const http::Request& request, std::string_view name) {
   const std::optional<std::string> value = request.query_value(name);
   return value && rest::parse_boolean_param(*value).value_or(true);
-}
-
-std::uint64_t limit_parameter(const http::Request& request) {
-  constexpr std::uint64_t limit_max = 100'000;
-  return std::clamp<std::uint64_t>(number_parameter(request, "limit"), 1, limit_max);
 }
 
 std::vector<std::string> read_values(store::archive::Archive& archive,
@@ -113,6 +104,24 @@ const store::archive::State& Reader::state(const kv::KeyRange& range) {
   return state_;
 }
 
+std::expected<Reader::Paging, http::Response> Reader::parse_paging(const http::Request& request) {
+  constexpr std::uint64_t limit_max = 100'000;
+  Paging paging;
+  for (const auto& [name, field] : {std::pair("limit", &paging.limit),
+                                    std::pair("skip", &paging.skip),
+                                    std::pair("revision", &paging.revision.value)}) {
+    const std::string text = request.query_value(name).value_or("");
+    const auto number = parse_number<std::uint64_t>(text);
+    if (!number && !text.empty()) {
+      return std::unexpected(
+          http::bad_request(fmt::format("{} must be a whole number, such as 42", name)));
+    }
+    *field = number.value_or(0);
+  }
+  paging.limit = std::clamp<std::uint64_t>(paging.limit, 1, limit_max);
+  return paging;
+}
+
 http::Response Reader::answer(const http::Request& request) {
   constexpr std::string_view key_path = "/v1/kv/";
   const std::string path = request.method == "GET" ? request.path : "";
@@ -167,13 +176,16 @@ http::Response Reader::list(const http::Request& request) {
 }
 
 http::Response Reader::usage(const http::Request& request) {
+  const auto paging = parse_paging(request);
+  if (!paging) {
+    return paging.error();
+  }
   const std::string prefix = request.query_value("prefix").value_or("");
   const bool is_paged = request.query_value("skip").has_value();
-  kv::UsageTotals totals(
-      prefix,
-      {.limit = limit_parameter(request),
-       .groups_names = !is_paged,
-       .skipped = is_paged ? std::optional(number_parameter(request, "skip")) : std::nullopt});
+  kv::UsageTotals totals(prefix,
+                         {.limit = paging->limit,
+                          .groups_names = !is_paged,
+                          .skipped = is_paged ? std::optional(paging->skip) : std::nullopt});
   const store::archive::State& keys = state(kv::prefix_range(prefix));
   for (auto key = keys.lower_bound(prefix);
        key != keys.end() && key->first.starts_with(prefix) && !totals.has_enough();
@@ -189,18 +201,17 @@ http::Response Reader::usage(const http::Request& request) {
   return http::json_response(200, rest::usage_json(totals.result()));
 }
 
-Reader::Page Reader::find_changes(const http::Request& request) {
+Reader::Page Reader::find_changes(const http::Request& request, const Paging& paging) {
   const std::optional<std::string> key = request.query_value("key");
   const kv::KeyRange range = key ? kv::single_key_range(*key)
                                  : kv::prefix_range(request.query_value("prefix").value_or(""));
   const bool only_deletes = is_enabled(request, "deletes");
   const bool has_values = !is_enabled(request, "keys");
-  const std::uint64_t limit = limit_parameter(request);
   const std::span<const Span> spans = archive_.spans();
   Page page{.span = at_.is_latest() ? &spans.back() : moment().span};
   Revision newest = at_.is_latest() ? page.span->back().to : moment().revision;
   if (const std::optional<std::string> generation = request.query_value("generation")) {
-    newest = {number_parameter(request, "revision")};
+    newest = paging.revision;
     const auto found = std::ranges::find_if(spans, [&](const Span& span) {
       return span.back().generation == *generation && span.back().to >= newest;
     });
@@ -209,7 +220,7 @@ Reader::Page Reader::find_changes(const http::Request& request) {
     }
     page.span = &*found;
   }
-  std::uint64_t skip = number_parameter(request, "skip");
+  std::uint64_t skip = paging.skip;
   std::uint64_t seen = 0;  // The changes of `newest` so far.
   std::uint64_t bytes = 0;
   const auto add = [&](const Change& change) {
@@ -218,7 +229,7 @@ Reader::Page Reader::find_changes(const http::Request& request) {
       seen = 0;
       skip = 0;
     }
-    if (page.changes.size() == limit || bytes >= page_bytes_max) {
+    if (page.changes.size() == paging.limit || bytes >= page_bytes_max) {
       page.next = position_json(*page.span, newest, seen);
       return false;
     }
@@ -311,7 +322,11 @@ std::vector<std::optional<Version>> Reader::find_previous(const Page& page) {
 }
 
 http::Response Reader::history(const http::Request& request) {
-  Page page = find_changes(request);
+  const auto paging = parse_paging(request);
+  if (!paging) {
+    return paging.error();
+  }
+  Page page = find_changes(request, *paging);
   const bool keys_only = is_enabled(request, "keys");
   std::size_t count = page.changes.size();
   const auto previous = request.query_value("previous")

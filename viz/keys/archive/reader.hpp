@@ -5,6 +5,8 @@
 
 #include <boost/json/array.hpp>
 
+#include <cstdint>
+#include <expected>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -30,7 +32,7 @@ class Reader {
          When since = {},
          store::archive::Archive::Progress progress = {});
 
-  // Serves these GET requests, and returns 400 for any other:
+  // Serves these GET requests, and returns 400 for any other and for a malformed number:
   //
   //   /v1/kv/KEY
   //   /v1/kv       prefix, after, keys; a page ends after 64 MiB
@@ -48,6 +50,13 @@ class Reader {
   const store::archive::Moment& moment();
 
  private:
+  // The numeric parameters of a request. One that is missing or empty has its lowest value.
+  struct Paging {
+    std::uint64_t limit = 1;
+    std::uint64_t skip = 0;
+    Revision revision{};
+  };
+
   // The changes of one page, which come from one span.
   struct Page {
     const store::archive::Span* span = nullptr;
@@ -57,12 +66,13 @@ class Reader {
     std::string next{};  // The JSON object with the position of the next page; may be empty.
   };
 
+  static std::expected<Paging, http::Response> parse_paging(const http::Request& request);
   const store::archive::State& state(const kv::KeyRange& range);
   http::Response get(const std::string& key);
   http::Response list(const http::Request& request);
   http::Response usage(const http::Request& request);
   http::Response history(const http::Request& request);
-  Page find_changes(const http::Request& request);
+  Page find_changes(const http::Request& request, const Paging& paging);
   bool is_in_period(const store::archive::Change& change, const store::archive::Span& span) const;
   void note_beginning(Page& page);
   std::vector<std::optional<store::archive::Version>> find_previous(const Page& page);

@@ -1,13 +1,14 @@
 """Tests `graftd client` with -from, periods and diffs, the authors of changes, and the archiver's metrics."""
 
 import asyncio
+import json
 import re
 import time
 
 from system.e2e.archive import kubernetes_objects
 from system.e2e.archive.archive_case import ArchiveCase, compact, delete, now, values_of
 from system.e2e.etcd.calls import GrpcCall
-from harness import ETCD, GRAFTD, request, wire
+from harness import ETCD, GRAFTD, Ports, Process, graftd, request, wire
 from harness.archive import json_lines, output, run
 from harness.gateway import Client
 
@@ -120,6 +121,28 @@ class Basics(ArchiveCase):
         self.assertEqual(wire.parse_fields(asyncio.run(stamp_for(self.cluster.login, True))[0])[3], [b"root"])
         self.assertIsNone(asyncio.run(stamp_for(self.cluster.login, False)))
         self.assertIsNone(asyncio.run(stamp_for(("ann", "password"), True)))
+
+    def test_vizor_refuses_a_malformed_number_in_a_read_of_an_archive(self):
+        source, archive = self.start_source()
+        revision = source.put(b"key")
+        archive.start().catch_up().stop()
+        port, vizor = Ports.allocate(), Process("vizor", archive.path.with_name("vizor"))
+        vizor.spawn([graftd(), "vizor", "serve", "-archive", archive.path, "-addr", f"127.0.0.1:{port}"])
+        self.addCleanup(vizor.terminate)
+        token = vizor.wait_for("its link", lambda: re.search(r"#token=(\S+)\n", vizor.log()))[1]
+
+        def read(target):
+            call = {"method": "GET", "target": f"{target}&at_revision={revision}"}
+            return request(port, "POST", "/api/store", json.dumps(call),
+                           headers={"Content-Type": "application/json", "X-Graftd-Startup-Token": token})
+        for target in ("/v1/usage?limit=", "/v1/usage?skip=", "/v1/history?limit=", "/v1/history?skip=",
+                       "/v1/history?generation=1&revision="):
+            with self.subTest(target):
+                self.assertEqual(read(target + "1").status, 200)
+                for number in ("x", "5x", "-1", str(2 ** 64)):
+                    response = read(target + number)
+                    self.assertEqual(response.status, 400)
+                    self.assertIn("must be a whole number", response.json()["error"]["message"])
 
     def test_the_metrics_show_progress_errors_and_gaps(self):
         source, archive = self.start_source()
