@@ -17,6 +17,7 @@
 
 #include <algorithm>
 #include <array>
+#include <expected>
 #include <functional>
 #include <stop_token>
 #include <type_traits>
@@ -116,8 +117,8 @@ http::Response queue_full_response() {
 // Senders such as Logstash retry or discard a batch that does not get a 2xx response. Malformed
 // documents are therefore only counted, and the only error is a body that is too large.
 http::Response ingest_response(const ingest::IngestResult& result) {
-  if (!result.too_large_error.empty()) {
-    return http::json_error(413, "too_large", result.too_large_error);
+  if (!result.within_limits) {
+    return http::json_error(413, "too_large", result.within_limits.error());
   }
   if (result.empty) {
     return {.status = 204, .headers = {}, .body = {}};
@@ -523,15 +524,15 @@ void Server::Impl::handle_command(const http::Request& request, const http::Resp
         "forbidden",
         "faults are injected with vizor's credentials; open the link that it printed at startup"));
   }
-  CommandOrError parsed = parse_ui_command(request.body, options.is_demo);
-  if (auto* rejection = std::get_if<http::Response>(&parsed)) {
-    return respond(std::move(*rejection));
+  std::expected<CommandLine, http::Response> parsed =
+      parse_ui_command(request.body, options.is_demo);
+  if (!parsed) {
+    return respond(std::move(parsed.error()));
   }
   if (authenticator) {
-    const CommandLine& line = std::get<CommandLine>(parsed);
-    authenticator->audit_allowed(request, fmt::to_string(fmt::join(line, " ")));
+    authenticator->audit_allowed(request, fmt::to_string(fmt::join(*parsed, " ")));
   }
-  net::Worker::Task task = [line = std::move(std::get<CommandLine>(parsed)),
+  net::Worker::Task task = [line = *std::move(parsed),
                             &execute = options.run_command,
                             &members = cluster,
                             weak = weak_from_this(),

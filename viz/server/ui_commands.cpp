@@ -31,15 +31,16 @@ bool is_node_name(std::string_view name) {
 }
 
 // The faults have fixed IDs, so that a second click replaces the first instead of adding to it.
-CommandOrError make_node_command(const std::string& action, const json::object& request) {
+std::expected<CommandLine, http::Response> make_node_command(const std::string& action,
+                                                             const json::object& request) {
   const std::string node(get_string(request, "node"));
   if (!is_node_name(node)) {
-    return http::bad_request(action + " requires the name of a member as node");
+    return std::unexpected(http::bad_request(action + " requires the name of a member as node"));
   }
   if (action == "delay") {
     const std::string time(get_string(request, "time"));
     if (!is_safe_argument(time)) {
-      return http::bad_request("delay requires a duration as time, such as 200ms");
+      return std::unexpected(http::bad_request("delay requires a duration as time, such as 200ms"));
     }
     return CommandLine{"chaos", "delay", time, "-on", node, "-id", "delay"};
   }
@@ -49,8 +50,8 @@ CommandOrError make_node_command(const std::string& action, const json::object& 
   if (action == "clear" && request.contains("id")) {
     const std::string id(get_string(request, "id"));
     if (!is_safe_argument(id)) {
-      return http::bad_request(
-          "id must be the ID of a fault; omit it to end all faults of the node");
+      return std::unexpected(
+          http::bad_request("id must be the ID of a fault; omit it to end all faults of the node"));
     }
     return CommandLine{"chaos", "clear", "-on", node, id};
   }
@@ -60,7 +61,7 @@ CommandOrError make_node_command(const std::string& action, const json::object& 
   return CommandLine{"chaos", action, node};
 }
 
-CommandOrError make_split_command(const json::object& request) {
+std::expected<CommandLine, http::Response> make_split_command(const json::object& request) {
   std::vector<std::string> names;
   if (const json::array* nodes = find_array(request, "nodes")) {
     for (const json::value& node : *nodes) {
@@ -68,19 +69,20 @@ CommandOrError make_split_command(const json::object& request) {
     }
   }
   if (names.empty() || !std::ranges::all_of(names, is_node_name)) {
-    return http::bad_request("split requires the names of the members of one side as nodes");
+    return std::unexpected(
+        http::bad_request("split requires the names of the members of one side as nodes"));
   }
   return CommandLine{"chaos", "split", fmt::to_string(fmt::join(names, ",")), "-id", "split"};
 }
 
 }  // namespace
 
-CommandOrError parse_ui_command(std::string_view body, bool is_demo) {
+std::expected<CommandLine, http::Response> parse_ui_command(std::string_view body, bool is_demo) {
   json::monotonic_resource storage;
   const std::optional<json::value> value = parse_json(body, &storage);
   if (!value || !value->is_object()) {
-    return http::bad_request(
-        R"(a command must be a JSON object, such as {"action":"pause","node":"node0"})");
+    return std::unexpected(http::bad_request(
+        R"(a command must be a JSON object, such as {"action":"pause","node":"node0"})"));
   }
   const json::object& request = value->get_object();
   const std::string action(get_string(request, "action"));
@@ -91,13 +93,14 @@ CommandOrError parse_ui_command(std::string_view body, bool is_demo) {
     return make_split_command(request);
   }
   if (action == "restart" && !is_demo) {
-    return http::bad_request("this vizor does not belong to a demo, so it cannot start nodes");
+    return std::unexpected(
+        http::bad_request("this vizor does not belong to a demo, so it cannot start nodes"));
   }
   constexpr std::array node_actions = {
       "kill", "restart", "pause", "resume", "isolate", "delay", "clear"};
   if (!std::ranges::contains(node_actions, action)) {
-    return http::bad_request(
-        fmt::format("action must be one of {}, split, heal", fmt::join(node_actions, ", ")));
+    return std::unexpected(http::bad_request(
+        fmt::format("action must be one of {}, split, heal", fmt::join(node_actions, ", "))));
   }
   return make_node_command(action, request);
 }

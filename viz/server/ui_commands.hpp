@@ -3,10 +3,10 @@
 #include "core/text/host_port.hpp"
 #include "net/http/message.hpp"
 
+#include <expected>
 #include <functional>
 #include <string>
 #include <string_view>
-#include <variant>
 #include <vector>
 
 // Commands that the web UI can run against the cluster if vizor was started with -allow-chaos. Each
@@ -30,19 +30,16 @@ struct CommandResult {
 using CommandRunner =
     std::function<CommandResult(const CommandLine&, const std::vector<HostPort>& endpoints)>;
 
-// The result of parse_ui_command(): the command line to run, or the HTTP error response to send.
-using CommandOrError = std::variant<CommandLine, http::Response>;
-
-// Translates the JSON body of POST /api/command into a graftd command line. Returns a 400 response
-// if the body is invalid. A command can only name nodes, so it reaches neither an address of its
-// choice nor this machine's kernel. The accepted forms are:
+// Translates the JSON body of POST /api/command into a graftd command line. Fails with a 400
+// response if the body is invalid. A command can only name nodes, so it reaches neither an address
+// of its choice nor this machine's kernel. The accepted forms are:
 //   {"action":"kill","node":"node0"}    (likewise pause, resume, isolate and clear)
 //   {"action":"clear","node":"node0","id":"delay"}    (ends only that fault of the node)
 //   {"action":"restart","node":"node0"}    (only if `is_demo`)
 //   {"action":"delay","node":"node0","time":"200ms"}
 //   {"action":"split","nodes":["node0","node1"]}
 //   {"action":"heal"}
-CommandOrError parse_ui_command(std::string_view body, bool is_demo);
+std::expected<CommandLine, http::Response> parse_ui_command(std::string_view body, bool is_demo);
 
 // Serializes `result` as the response body of POST /api/command, for example:
 // {"command":"graftd chaos kill node0","exit":0,"output":"process fault: killed node0 ..."}

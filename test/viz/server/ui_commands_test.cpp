@@ -6,7 +6,6 @@
 
 #include <mutex>
 #include <string>
-#include <variant>
 #include <vector>
 
 // Tests how commands from the web UI are validated, translated to command lines and run.
@@ -45,12 +44,12 @@ class CommandRecorder {
 
 // Returns the command line for `body` joined by spaces, or the HTTP status if `body` is rejected.
 std::string parse_command(const std::string& body, bool is_demo = false) {
-  const CommandOrError result = parse_ui_command(body, is_demo);
-  if (const auto* error = std::get_if<http::Response>(&result)) {
-    return std::to_string(error->status);
+  const auto result = parse_ui_command(body, is_demo);
+  if (!result) {
+    return std::to_string(result.error().status);
   }
   std::string text;
-  for (const std::string& argument : std::get<CommandLine>(result)) {
+  for (const std::string& argument : *result) {
     text += (text.empty() ? "" : " ") + argument;
   }
   return text;

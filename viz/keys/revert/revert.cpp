@@ -3,6 +3,7 @@
 #include "net/etcdclient/scan.hpp"
 
 #include <algorithm>
+#include <expected>
 
 namespace graftd::viz::revert {
 namespace {
@@ -52,27 +53,32 @@ bool is_reverted(etcdclient::Client& client, const Step& step) {
   return present.value == step.past->value && present.lease == step.past->lease;
 }
 
-// Returns why the transaction was not applied, or an empty string.
-std::string try_write(etcdclient::Client& client, std::span<Step* const> batch) {
+// Fails with the reason why the transaction was not applied.
+std::expected<void, std::string> write_transaction(etcdclient::Client& client,
+                                                   std::span<Step* const> batch) {
   using enum grpc::StatusCode;
   try {
     const bool is_written =
         client.call<pb::TxnResponse>("KV/Txn", to_transaction(batch)).succeeded() ||
         (batch.size() == 1 && is_reverted(client, *batch.front()));
-    return is_written ? "" : "it has changed since the preview";
+    if (!is_written) {
+      return std::unexpected("it has changed since the preview");
+    }
+    return {};
   } catch (const grpc::CallError& error) {
     // The comparison needs some bytes, so a value that a plain put could just write does not fit.
     if (const std::string_view message = error.what();
         message.ends_with("request is too large") ||
         (error.code == resource_exhausted && message.contains("larger"))) {
-      return "it is too large for a transaction; raise the servers' --max-request-bytes, or "
-             "-request-bytes-max of `graftd node`";
+      return std::unexpected(
+          "it is too large for a transaction; raise the servers' --max-request-bytes, or "
+          "-request-bytes-max of `graftd node`");
     }
     if (error.code != not_found && error.code != permission_denied &&
         error.code != invalid_argument) {
       throw;
     }
-    return error.code == not_found ? "its lease is gone" : error.what();
+    return std::unexpected(error.code == not_found ? "its lease is gone" : error.what());
   }
 }
 
@@ -80,13 +86,13 @@ std::string try_write(etcdclient::Client& client, std::span<Step* const> batch) 
 void write_batch(etcdclient::Client& client,
                  std::span<Step* const> batch,
                  const std::function<void(const Step&)>& on_done) {
-  const std::string failure = try_write(client, batch);
-  if (!failure.empty() && batch.size() > 1) {
+  const std::expected<void, std::string> written = write_transaction(client, batch);
+  if (!written && batch.size() > 1) {
     write_batch(client, batch.first(batch.size() / 2), on_done);
     return write_batch(client, batch.subspan(batch.size() / 2), on_done);
   }
   for (Step* step : batch) {
-    step->skipped = failure;
+    step->skipped = written.error_or("");
     on_done(*step);
   }
 }

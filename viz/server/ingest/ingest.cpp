@@ -34,7 +34,7 @@ std::unique_ptr<BodyCursor> Ingester::open(std::string body,
   auto cursor =
       is_gzip ? open_gzip(body, node) : std::make_unique<BodyCursor>(std::move(body), node);
   cursor->result.empty = is_blank(cursor->text) && cursor->result.malformed == 0 &&
-                         cursor->result.too_large_error.empty();
+                         cursor->result.within_limits.has_value();
   return cursor;
 }
 
@@ -46,11 +46,11 @@ std::unique_ptr<BodyCursor> Ingester::open_gzip(std::string_view body, std::stri
   }
   auto empty_body = std::make_unique<BodyCursor>("", node);
   if (decompressed.error() == GzipError::too_large) {
-    empty_body->result.too_large_error = fmt::format(
+    empty_body->result.within_limits = std::unexpected(fmt::format(
         "the {} bytes of gzip expand to more than {} bytes, which is the limit; nothing was "
         "ingested, so send smaller batches",
         body.size(),
-        bytes_max);
+        bytes_max));
   } else {
     empty_body->result.malformed = 1;
   }
@@ -62,10 +62,10 @@ bool Ingester::ingest_batch(BodyCursor& body, std::size_t lines, std::int64_t no
   const std::size_t line_limit = body.lines + std::min(lines, body_lines_max);
   while (const std::optional<std::string_view> element = body.splitter.next()) {
     if (body.lines >= body_lines_max) {
-      body.result.too_large_error = fmt::format(
+      body.result.within_limits = std::unexpected(fmt::format(
           "vizor reads at most {} documents and lines per request; the rest was dropped, so send "
           "smaller batches",
-          body_lines_max);
+          body_lines_max));
       return false;
     }
     ingest_and_count(*element, body, now_us);

@@ -9,6 +9,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <expected>
 #include <functional>
 #include <map>
 #include <memory>
@@ -59,9 +60,8 @@ struct IngestResult {
   std::uint64_t malformed = 0;
   std::uint64_t rejected = 0;  // Dropped because of the limit on nodes (Ingester::members_max).
   bool empty = false;          // The body was empty or contained only whitespace.
-  // An error message for the sender if a size limit cut off all or part of the body; otherwise
-  // empty.
-  std::string too_large_error;
+  // Fails with a message for the sender if a size limit cut off all or part of the body.
+  std::expected<void, std::string> within_limits;
   std::vector<StoredEvent> events;  // The events created from the accepted elements.
 };
 

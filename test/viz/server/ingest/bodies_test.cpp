@@ -136,7 +136,8 @@ TEST_CASE("a gzip bomb is rejected without ingesting anything") {
   const std::string bomb = gzip(std::string(40 << 20, '{'));
   REQUIRE(bomb.size() < 50'000);
   const IngestResult rejected = ingester.ingest_body(bomb, "gzip", "", start_us);
-  CHECK(rejected.too_large_error.find("nothing was ingested, so send smaller batches") !=
+  REQUIRE_FALSE(rejected.within_limits.has_value());
+  CHECK(rejected.within_limits.error().find("nothing was ingested, so send smaller batches") !=
         std::string::npos);
   CHECK(rejected.events.empty());
   CHECK_FALSE(rejected.empty);
@@ -154,10 +155,11 @@ TEST_CASE("a body with too many lines is ingested in batches up to the limit") {
   while (ingester.ingest_batch(*opened, 100'000, start_us)) {
   }
   CHECK(opened->result.malformed == body_lines_max);
-  CHECK(opened->result.too_large_error.find("the rest was dropped, so send smaller batches") !=
-        std::string::npos);
+  REQUIRE_FALSE(opened->result.within_limits.has_value());
+  CHECK(opened->result.within_limits.error().find(
+            "the rest was dropped, so send smaller batches") != std::string::npos);
   body.resize(body.size() - 3);
-  CHECK(ingest_plain(ingester, body).too_large_error.empty());
+  CHECK(ingest_plain(ingester, body).within_limits.has_value());
 }
 
 TEST_CASE("a joined message is split into at most joined_lines_max events") {
