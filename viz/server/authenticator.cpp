@@ -138,23 +138,23 @@ Identity Authenticator::authenticate(const http::Request& request) const {
           request.peer_identity->is_member ? Permission::ingest : Permission::none};
 }
 
-std::optional<http::Response> Authenticator::authorize(const http::Request& request,
-                                                       std::string_view action,
-                                                       Permission required) {
+std::expected<void, http::Response> Authenticator::require_permission(const http::Request& request,
+                                                                      std::string_view action,
+                                                                      Permission required) {
   const Identity identity = authenticate(request);
   if (permits(identity.permission, required)) {
-    return std::nullopt;
+    return {};
   }
   audit(/*allowed=*/false, action, identity, request.remote);
   const std::string requirement =
       "this request requires a token with the permission " + std::string(name_of(required));
   if (identity.permission != Permission::none) {
-    return http::json_error(403,
-                            "forbidden",
-                            fmt::format("{}; {} has the permission {}",
-                                        requirement,
-                                        identity.name,
-                                        name_of(identity.permission)));
+    return std::unexpected(http::json_error(403,
+                                            "forbidden",
+                                            fmt::format("{}; {} has the permission {}",
+                                                        requirement,
+                                                        identity.name,
+                                                        name_of(identity.permission))));
   }
   http::Response response = http::json_error(
       401,
@@ -165,7 +165,7 @@ std::optional<http::Response> Authenticator::authorize(const http::Request& requ
   // Basic, because a browser would show a password dialog.
   response.headers.emplace_back(
       "WWW-Authenticate", required == Permission::ingest ? "Basic realm=\"vizor\"" : "Bearer");
-  return response;
+  return std::unexpected(std::move(response));
 }
 
 std::optional<std::string> Authenticator::log_in(const http::Request& request,

@@ -5,6 +5,7 @@
 #include "viz/server/tokens.hpp"
 
 #include <cstdint>
+#include <expected>
 #include <functional>
 #include <optional>
 #include <string>
@@ -60,13 +61,13 @@ class Authenticator {
   // A cluster member's certificate grants Permission::ingest. Returns Permission::none if nothing
   // grants a permission. Does not write to the audit log.
   Identity authenticate(const http::Request& request) const;
-  // Checks that the sender of `request` has the `required` permission. Returns nullopt if so.
-  // Otherwise audits the denial and returns the response to send: 401 without valid credentials, or
-  // 403 if their permission is insufficient. `action` is written to the audit log, so it must not
-  // contain text from the request.
-  std::optional<http::Response> authorize(const http::Request& request,
-                                          std::string_view action,
-                                          Permission required);
+  // Succeeds if the sender of `request` has the `required` permission. Otherwise audits the denial
+  // and fails with the response to send: 401 without valid credentials, or 403 if their permission
+  // is insufficient. `action` is written to the audit log, so it must not contain text from the
+  // request.
+  std::expected<void, http::Response> require_permission(const http::Request& request,
+                                                         std::string_view action,
+                                                         Permission required);
 
   // Starts a browser session for the token `secret` and returns the value of the Set-Cookie header.
   // Returns nullopt if the token is unknown or does not grant Permission::view. Both outcomes are
@@ -79,7 +80,7 @@ class Authenticator {
   // Writes to the audit log that the sender of `request` was allowed to perform `action`.
   void audit_allowed(const http::Request& request, std::string_view action);
   // Writes a denial to the audit log for an unauthenticated client at address `remote` that was
-  // rejected before authorize() was reached, for example by the TLS handshake or the origin check.
+  // rejected before require_permission(), for example by the TLS handshake or the origin check.
   void audit_denied(const std::string& remote, std::string_view action);
 
   // Returns the total number of denials, including those omitted from the audit log by its rate

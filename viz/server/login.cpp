@@ -70,9 +70,9 @@ http::Response redirect_to_ui(const std::string& cookie) {
 
 }  // namespace
 
-std::optional<http::Response> Server::Impl::authorize(const http::Request& request) {
+std::expected<void, http::Response> Server::Impl::admit(const http::Request& request) {
   if (!authenticator) {
-    return std::nullopt;
+    return {};
   }
   if (request.account->trust() == net::Trust::anonymous) {
     const Identity identity = authenticator->authenticate(request);
@@ -83,12 +83,11 @@ std::optional<http::Response> Server::Impl::authorize(const http::Request& reque
     }
   }
   const Route& route = find_route(request.path);
-  std::optional<http::Response> rejection =
-      authenticator->authorize(request, route.path, route.permission);
-  if (rejection && route.path == "/") {
-    return login_form(login_hint(request));
+  auto permitted = authenticator->require_permission(request, route.path, route.permission);
+  if (!permitted && route.path == "/") {
+    return std::unexpected(login_form(login_hint(request)));
   }
-  return rejection;
+  return permitted;
 }
 
 http::Response Server::Impl::handle_login(const http::Request& request) {

@@ -135,25 +135,49 @@ http::Response ingest_response(const ingest::IngestResult& result) {
   return ok_response(body);
 }
 
-// Returns the rejection of a request that would change the cluster, unless it has a login or the
-// startup token, or comes from this machine.
-std::optional<http::Response> check_sender(const Impl& server, const http::Request& request) {
+// Admits a request that would change the cluster if it has a login or the startup token, or comes
+// from this machine.
+std::expected<void, http::Response> require_trusted_sender(const Impl& server,
+                                                           const http::Request& request) {
   if (server.authenticator || server.has_startup_token(request)) {
-    return std::nullopt;
+    return {};
   }
   if (server.options.is_demo && !server.options.startup_token.empty()) {
-    return http::json_error(403,
-                            "link_required",
-                            "this demo listens beyond loopback, so every change needs its token; "
-                            "use the whole link that it printed at startup");
+    return std::unexpected(
+        http::json_error(403,
+                         "link_required",
+                         "this demo listens beyond loopback, so every change needs its token; "
+                         "use the whole link that it printed at startup"));
   }
   // The server listens on loopback, but another site can resolve its name to that address.
   const std::string* host = request.header("host");
   if (host != nullptr && http::is_local_host(*host, server.options.hosts)) {
-    return std::nullopt;
+    return {};
   }
-  return http::json_error(
-      421, "misdirected_request", "vizor accepts commands at 127.0.0.1 and localhost only");
+  return std::unexpected(http::json_error(
+      421, "misdirected_request", "vizor accepts commands at 127.0.0.1 and localhost only"));
+}
+
+// Admits a request to /api/store that would change the store, and writes it to the audit log.
+std::expected<void, http::Response> admit_store_write(Impl& server,
+                                                      const http::Request& request,
+                                                      const http::Request& write) {
+  if (!server.options.allows_writes) {
+    return std::unexpected(
+        http::json_error(403, "forbidden", "changes are disabled; start vizor with -allow-writes"));
+  }
+  if (auto trusted = require_trusted_sender(server, request); !trusted) {
+    return trusted;
+  }
+  if (!server.authenticator) {
+    return {};
+  }
+  auto permitted =
+      server.authenticator->require_permission(request, "/api/store", Permission::command);
+  if (permitted) {
+    server.authenticator->audit_allowed(request, write.method + " " + write.path);
+  }
+  return permitted;
 }
 
 }  // namespace
@@ -203,8 +227,8 @@ const Route& find_route(std::string_view path) {
 
 void Server::Impl::handle_request(http::Request request, const http::Responder& respond) {
   // Authorize again, because the token may have been revoked while the body was being received.
-  if (std::optional<http::Response> rejection = authorize(request)) {
-    return respond(*std::move(rejection));
+  if (auto admitted = admit(request); !admitted) {
+    return respond(std::move(admitted.error()));
   }
   const Route& route = find_route(request.path);
   if (route.is_post ? request.method == "POST" : is_get_or_head(request)) {
@@ -302,18 +326,10 @@ void Server::Impl::handle_store(const http::Request& request, const http::Respon
     return respond(
         http::json_error(404, "no_store", "a recording contains events, but no store to read"));
   }
-  if (call.is_write && !options.allows_writes) {
-    return respond(
-        http::json_error(403, "forbidden", "changes are disabled; start vizor with -allow-writes"));
-  }
-  if (auto rejection = call.is_write ? check_sender(*this, request) : std::nullopt) {
-    return respond(*std::move(rejection));
-  }
-  if (call.is_write && authenticator) {
-    if (auto rejection = authenticator->authorize(request, "/api/store", Permission::command)) {
-      return respond(*std::move(rejection));
+  if (call.is_write) {
+    if (auto admitted = admit_store_write(*this, request, call.request); !admitted) {
+      return respond(std::move(admitted.error()));
     }
-    authenticator->audit_allowed(request, call.request.method + " " + call.request.path);
   }
   respond_from(
       store_pool,
@@ -515,8 +531,8 @@ void Server::Impl::handle_command(const http::Request& request, const http::Resp
                          "commands are disabled; start vizor with -allow-chaos and either -certs "
                          "or a loopback -addr, such as 127.0.0.1:8090"));
   }
-  if (auto rejection = check_sender(*this, request)) {
-    return respond(*std::move(rejection));
+  if (auto trusted = require_trusted_sender(*this, request); !trusted) {
+    return respond(std::move(trusted.error()));
   }
   if (!authenticator && !options.startup_token.empty() && !has_startup_token(request)) {
     return respond(http::json_error(

@@ -116,10 +116,10 @@ void Server::Impl::create_http_server() {
   http_server->set_authenticator(
       [weak](const http::Request& request, const http::Admission& admission) {
         const auto self = weak.lock();
-        std::optional<http::Response> rejection =
-            self ? self->authorize(request) : http::busy_error("vizor is shutting down");
-        if (rejection) {
-          admission.reject(*std::move(rejection));
+        if (!self) {
+          admission.reject(http::busy_error("vizor is shutting down"));
+        } else if (auto admitted = self->admit(request); !admitted) {
+          admission.reject(std::move(admitted.error()));
         } else {
           admission.accept();
         }

@@ -24,6 +24,7 @@
 #include <atomic>
 #include <chrono>
 #include <cstdint>
+#include <expected>
 #include <functional>
 #include <map>
 #include <memory>
@@ -88,10 +89,10 @@ struct Server::Impl : std::enable_shared_from_this<Impl> {
 
   // ---- Authentication (login.cpp) ----
   //
-  // Checks the permission that the request's route requires. Returns nullopt if the request is
-  // allowed or authentication is disabled. Otherwise returns the response to send: the login form
-  // for "/", and a 401 or 403 error for other paths.
-  std::optional<http::Response> authorize(const http::Request& request);
+  // Succeeds if the sender has the permission that the request's route requires, or authentication
+  // is disabled. Otherwise fails with the response to send: the login form for "/", and a 401 or
+  // 403 error for other paths.
+  std::expected<void, http::Response> admit(const http::Request& request);
   // Handles POST /login. If the submitted token is valid, sets a session cookie and redirects to
   // the web UI; otherwise returns the login form with status 401.
   http::Response handle_login(const http::Request& request);

@@ -152,7 +152,8 @@ TEST_CASE_FIXTURE(AuthenticatorFixture,
                                       net::PeerIdentity{"bob", is_member})};
       const bool allowed = route.permission == Permission::none ||
                            (is_member && route.permission == Permission::ingest);
-      CHECK(authenticator.authorize(request, route.path, route.permission).has_value() != allowed);
+      CHECK(authenticator.require_permission(request, route.path, route.permission).has_value() ==
+            allowed);
     }
   }
 }
