@@ -5,11 +5,13 @@
 #include "viz/health/diagnosis/text.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <map>
 #include <sstream>
 #include <string>
+#include <vector>
 
 namespace graftd::viz::diagnosis {
 
@@ -20,11 +22,11 @@ using MembersByValue = std::map<std::string, NameSet>;
 
 // Returns a text such as "1s on a and b; 5s on c".
 std::string describe_values(const MembersByValue& values) {
-  std::string text;
+  std::vector<std::string> parts;
   for (const auto& [value, members] : values) {
-    text += fmt::format("{}{} on {}", text.empty() ? "" : "; ", value, list_text(members));
+    parts.push_back(fmt::format("{} on {}", value, list_text(members)));
   }
-  return text;
+  return fmt::to_string(fmt::join(parts, "; "));
 }
 
 // Returns the members that do not have the most common value.

@@ -7,10 +7,12 @@
 #include "viz/health/diagnosis/text.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <array>
 #include <cstddef>
+#include <iterator>
 #include <tuple>
 #include <utility>
 
@@ -548,14 +550,10 @@ Sentences explain_public_verdict(const Verdict& verdict) {
   return sentences;
 }
 
-void set_text(Verdict& verdict, Sentences sentences) {
-  for (std::string& sentence : sentences) {
-    if (verdict.headline.size() < 2) {
-      verdict.headline.push_back(std::move(sentence));
-    } else {
-      verdict.details += (verdict.details.empty() ? "" : " ") + sentence;
-    }
-  }
+void set_text(Verdict& verdict, const Sentences& sentences) {
+  const auto details = std::ranges::next(sentences.begin(), 2, sentences.end());
+  verdict.headline.assign(sentences.begin(), details);
+  verdict.details = fmt::to_string(fmt::join(details, sentences.end(), " "));
 }
 
 // Sets the standings and the text if no member has a current report.
@@ -683,7 +681,7 @@ Verdict judge_without_reports(const Standings& witnessed,
     }
     sentences.insert(sentences.begin() + 1, leader + " is the leader.");
   }
-  set_text(verdict, std::move(sentences));
+  set_text(verdict, sentences);
   return verdict;
 }
 

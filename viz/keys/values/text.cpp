@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <ranges>
 
 namespace graftd::viz::values {
 
@@ -17,15 +18,14 @@ bool is_plain_text(std::string_view bytes) {
 
 std::vector<std::string> to_lines(std::string_view bytes) {
   constexpr std::size_t row_bytes = 16;
-  std::vector<std::string> lines;
-  if (is_plain_text(bytes)) {
-    for (std::size_t begin = 0; begin <= bytes.size() && lines.size() <= line_count_max;) {
-      const std::size_t end = std::min(bytes.find('\n', begin), bytes.size());
-      lines.emplace_back(bytes.substr(begin, end - begin));
-      begin = end + 1;
-    }
-    return lines;
+  if (bytes.empty()) {
+    return {""};
   }
+  if (is_plain_text(bytes)) {
+    return bytes | std::views::split('\n') | std::views::take(line_count_max + 1) |
+           std::ranges::to<std::vector<std::string>>();
+  }
+  std::vector<std::string> lines;
   for (std::size_t i = 0; i < bytes.size() && lines.size() <= line_count_max; i += row_bytes) {
     std::string digits;
     std::string text;

@@ -6,8 +6,10 @@
 
 #include <boost/json/serialize.hpp>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 namespace graftd::viz::eventlog {
@@ -66,26 +68,21 @@ std::string format_up_count(const ClusterView& view, const timeline::Timeline& t
 }
 
 std::string format_faults(const timeline::Timeline& timeline) {
-  std::string kinds;
+  std::vector<std::string> kinds;
   for (const timeline::ActiveFault& fault : active_faults(&timeline)) {
-    if (!kinds.contains(fault.kind)) {
-      if (!kinds.empty()) {
-        kinds += ", ";
-      }
-      kinds += fault.kind;
+    if (!fault.kind.empty() && !std::ranges::contains(kinds, fault.kind)) {
+      kinds.push_back(fault.kind);
     }
   }
-  return kinds.empty() ? kinds : fmt::format("{}{} active", separator, kinds);
+  return kinds.empty() ? "" : fmt::format("{}{} active", separator, fmt::join(kinds, ", "));
 }
 
 // Returns a line such as "node0 is down. node2 is the leader · 2 of 3 up · 15 committed".
 std::string format_summary(const ClusterView& view,
                            const timeline::Timeline& timeline,
                            const std::string& progress) {
-  std::string text;
-  for (const timeline::Text& title : timeline.now.title) {
-    text += (text.empty() ? "" : " ") + timeline::to_text(title);
-  }
+  std::string text =
+      fmt::to_string(fmt::join(timeline.now.title | std::views::transform(timeline::to_text), " "));
   if (view.nodes().empty()) {
     return text;
   }

@@ -1,5 +1,10 @@
 #include "viz/server/eventlog/recent_stats.hpp"
 
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <vector>
+
 namespace graftd::viz::eventlog {
 
 void RecentStats::add(std::uint64_t number, std::string_view json) {
@@ -12,13 +17,13 @@ void RecentStats::add(std::uint64_t number, std::string_view json) {
 }
 
 std::string RecentStats::json_from(std::uint64_t from) const {
-  std::string out = "[";
+  std::vector<std::string_view> events;
   for (const Entry& entry : entries_) {
     if (entry.number >= from) {
-      out.append(out.size() > 1 ? "," : "").append(entry.json);
+      events.emplace_back(entry.json);
     }
   }
-  return out + "]";
+  return fmt::format("[{}]", fmt::join(events, ","));
 }
 
 }  // namespace graftd::viz::eventlog

@@ -13,6 +13,7 @@
 #include <algorithm>
 #include <array>
 #include <initializer_list>
+#include <ranges>
 
 namespace graftd::viz::ingest {
 
@@ -44,14 +45,10 @@ bool is_container_id(std::string_view text) {
 // Returns the container ID in a path such as ".../containers/<64 hex digits>/...-json.log", or ""
 // if there is none.
 std::string container_id_from_path(std::string_view path) {
-  std::size_t begin = 0;
-  while (begin < path.size()) {
-    const std::size_t end = std::min(path.find('/', begin), path.size());
-    const std::string_view segment = path.substr(begin, end - begin);
-    if (is_container_id(segment)) {
-      return std::string(segment);
+  for (const auto segment : std::views::split(path, '/')) {
+    if (is_container_id(std::string_view(segment))) {
+      return {segment.begin(), segment.end()};
     }
-    begin = end + 1;
   }
   return {};
 }

@@ -9,6 +9,7 @@
 
 #include <boost/json/array.hpp>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <array>
@@ -47,11 +48,11 @@ std::string format_optional(std::string_view prefix,
 }
 
 std::string format_names(const Details& details, std::string_view field) {
-  std::string text;
-  for (const std::string& name : get_names(details, field)) {
-    text += text.empty() ? "" : ", ";
-    text += truncate_utf8(name, field_bytes_max);
+  std::vector<std::string> names = get_names(details, field);
+  for (std::string& name : names) {
+    name.resize(truncate_utf8(name, field_bytes_max).size());
   }
+  const std::string text = fmt::to_string(fmt::join(names, ", "));
   return text.empty() ? "nobody" : text;
 }
 

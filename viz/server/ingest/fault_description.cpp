@@ -7,10 +7,12 @@
 #include "viz/json_value.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <cmath>
 #include <string_view>
+#include <vector>
 
 namespace graftd::viz::ingest {
 namespace {
@@ -95,25 +97,25 @@ Duration duration_param(const json::object& params, std::string_view field) {
 // Describes delay, loss, duplication and reordering, for example "50 ms ± 10 ms late, 30% lost".
 // Returns "" if the fault has none of them.
 std::string describe_impairments(const json::object& params) {
-  std::string text;
-  const auto add = [&text](const std::string& part) { text += (text.empty() ? "" : ", ") + part; };
+  std::vector<std::string> parts;
   const Duration delay = duration_param(params, "delay_us");
   const Duration jitter = duration_param(params, "jitter_us");
   if (delay + jitter > Duration::zero()) {
-    add(fmt::format("{}{} late",
+    parts.push_back(
+        fmt::format("{}{} late",
                     describe_duration(delay),
                     jitter > Duration::zero() ? " ± " + describe_duration(jitter) : ""));
   }
   const auto add_percentage = [&](std::string_view field, const std::string& label) {
     constexpr double percent = 100;
     if (const double fraction = numeric_param(params, field); fraction > 0) {
-      add(fmt::format("{}% {}", format_decimal(fraction * percent), label));
+      parts.push_back(fmt::format("{}% {}", format_decimal(fraction * percent), label));
     }
   };
   add_percentage("drop", "lost");
   add_percentage("duplicate", "duplicated");
   add_percentage("reorder", "reordered");
-  return text;
+  return fmt::to_string(fmt::join(parts, ", "));
 }
 
 // Returns the node that the fault affects, or "" if `graftd chaos` reported it without naming one.

@@ -2,7 +2,11 @@
 
 #include "net/encoding/text.hpp"
 
+#include <boost/algorithm/string/classification.hpp>
+#include <boost/algorithm/string/trim.hpp>
+
 #include <algorithm>
+#include <ranges>
 
 namespace graftd::viz::ingest {
 
@@ -118,12 +122,8 @@ std::string_view JsonSplitter::next_line() {
 }
 
 std::string_view clean_line(std::string_view line) {
-  while (!line.empty() && (line.back() == '\r' || line.back() == '\n')) {
-    line.remove_suffix(1);
-  }
-  while (!line.empty() && line.front() == '\r') {
-    line.remove_prefix(1);
-  }
+  line = boost::trim_right_copy_if(line, boost::is_any_of("\r\n"));
+  line = boost::trim_left_copy_if(line, boost::is_any_of("\r"));
   while (skip_echo(line) || skip_control_sequence(line)) {
   }
   return line;
@@ -132,11 +132,8 @@ std::string_view clean_line(std::string_view line) {
 std::vector<std::string_view> split_joined_lines(std::string_view message) {
   const std::string_view cleaned = clean_line(message);
   std::vector<std::string_view> lines;
-  std::string_view rest = cleaned;
-  while (!rest.empty()) {
-    const std::size_t end = std::min(rest.find('\n'), rest.size());
-    const std::string_view line = clean_line(rest.substr(0, end));
-    rest.remove_prefix(std::min(end + 1, rest.size()));
+  for (const auto piece : std::views::split(cleaned, '\n')) {
+    const std::string_view line = clean_line(std::string_view(piece));
     if (line.empty()) {
       continue;
     }

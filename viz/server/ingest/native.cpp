@@ -7,6 +7,8 @@
 #include "viz/server/ingest/event_description.hpp"
 #include "viz/server/ingest/fault_description.hpp"
 
+#include <boost/algorithm/string/classification.hpp>
+#include <boost/algorithm/string/trim.hpp>
 #include <boost/json/monotonic_resource.hpp>
 #include <boost/json/serialize.hpp>
 
@@ -223,9 +225,7 @@ std::optional<StoredEvent> parse_native_event(const json::object& object, std::s
 }
 
 std::optional<StoredEvent> parse_event_line(std::string_view line) {
-  while (!line.empty() && (line.back() == '\n' || line.back() == '\r')) {
-    line.remove_suffix(1);
-  }
+  line = boost::trim_right_copy_if(line, boost::is_any_of("\r\n"));
   json::monotonic_resource storage;
   const std::optional<json::value> value = parse_json(line, &storage);
   if (!value || !value->is_object()) {
