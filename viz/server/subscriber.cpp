@@ -4,6 +4,8 @@
 #include "viz/json_value.hpp"
 
 #include <boost/json/monotonic_resource.hpp>
+#include <boost/json/serialize.hpp>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>
@@ -31,13 +33,14 @@ std::optional<Hello> parse_hello(std::string_view text) {
                .after = get_uint(value->get_object(), "after")};
 }
 
-// Messages are built by appending, not with Boost.JSON, because they embed events and keyframes
-// that are already serialized.
-void append_number_field(std::string& out, std::string_view name, std::uint64_t value) {
-  out += ",\"";
-  out += name;
-  out += "\":";
-  append_number(out, value);
+// Serializes `message`, which must not be empty, with a last field `name` whose value is the
+// finished JSON `text`. All clients share that text, so it is not parsed again for each.
+std::string serialize_with(const boost::json::object& message,
+                           std::string_view name,
+                           std::string_view text) {
+  std::string fields = boost::json::serialize(message);
+  fields.pop_back();
+  return fmt::format(R"({},"{}":{}}})", fields, name, text);
 }
 
 }  // namespace
@@ -80,7 +83,7 @@ std::optional<std::string> Subscriber::next_message(const std::string& health,
   } else if (has_pending_events()) {
     message = events_message(health, now_us);
   } else if (now_us - last_sent_us_ >= health_interval_us && health != last_health_) {
-    message = "{\"type\":\"state\",\"state\":" + health + "}";
+    message = serialize_with({{"type", "state"}}, "state", health);
     last_health_ = health;
   }
   if (message) {
@@ -128,20 +131,24 @@ Subscriber::StartPosition Subscriber::start_after(std::uint64_t after, std::int6
 }
 
 std::string Subscriber::welcome_message(const StartPosition& start) const {
-  std::string out = "{\"type\":\"welcome\",\"version\":1,\"run\":";
-  append_ascii_json_string(out, instance_id_);
-  append_number_field(out, "first", event_log_.journal().first());
-  append_number_field(out, "next", event_log_.journal().next());
-  append_number_field(out, "from", start.from);
-  out += features_.commands ? ",\"commands\":true" : "";
-  out += features_.writes ? ",\"writes\":true" : "";
-  out += features_.demo ? ",\"demo\":true" : "";
-  out += features_.archive ? ",\"archive\":true" : "";
-  out += features_.attached ? ",\"attached\":true" : "";
-  out += features_.logout ? ",\"logout\":true" : "";
-  out += features_.recorded ? ",\"recorded\":true" : "";
-  out += ",\"keyframe\":" + start.keyframe;
-  return out + "}";
+  boost::json::object message{{"type", "welcome"},
+                              {"version", 1},
+                              {"run", instance_id_},
+                              {"first", event_log_.journal().first()},
+                              {"next", event_log_.journal().next()},
+                              {"from", start.from}};
+  for (const auto& [name, is_enabled] : {std::pair("commands", features_.commands),
+                                         std::pair("writes", features_.writes),
+                                         std::pair("demo", features_.demo),
+                                         std::pair("archive", features_.archive),
+                                         std::pair("attached", features_.attached),
+                                         std::pair("logout", features_.logout),
+                                         std::pair("recorded", features_.recorded)}) {
+    if (is_enabled) {
+      message[name] = true;
+    }
+  }
+  return serialize_with(message, "keyframe", start.keyframe);
 }
 
 std::string Subscriber::skip_message(const std::string& health, std::int64_t now_us) {
@@ -149,29 +156,23 @@ std::string Subscriber::skip_message(const std::string& health, std::int64_t now
   if (start.from == event_log_.journal().next()) {
     start.keyframe = health;
   }
-  std::string out = "{\"type\":\"skip\"";
-  append_number_field(out, "from", cursor_);
-  append_number_field(out, "to", start.from);
-  out += ",\"counts\":{";
-  bool first = true;
+  boost::json::object counts;
   for (const auto& [type, count] : event_log_.journal().count_by_type(cursor_, start.from)) {
-    out += first ? "" : ",";
-    first = false;
-    append_ascii_json_string(out, type);
-    out += ':';
-    append_number(out, count);
+    counts[to_valid_utf8(type)] = count;
   }
-  out += "},\"keyframe\":" + start.keyframe;
+  const boost::json::object message{
+      {"type", "skip"}, {"from", cursor_}, {"to", start.from}, {"counts", std::move(counts)}};
   cursor_ = start.from;
-  return out + "}";
+  return serialize_with(message, "keyframe", start.keyframe);
 }
 
+// This message is built by appending, because it consists of events that are already serialized.
 std::string Subscriber::events_message(const std::string& health, std::int64_t now_us) {
   const eventlog::Journal& journal = event_log_.journal();
   // Events that were in the journal before the client connected do not count as lag.
   const std::int64_t oldest_us = cursor_ < live_from_ ? now_us : journal.arrived_us(cursor_);
   std::string out = "{\"type\":\"events\"";
-  append_number_field(out, "from", cursor_);
+  append_field(out, "from", cursor_);
   out += ",\"events\":[";
   const std::size_t begin = out.size();
   while (cursor_ < journal.next()) {
@@ -189,10 +190,9 @@ std::string Subscriber::events_message(const std::string& health, std::int64_t n
   // end.
   const bool at_end = cursor_ == journal.next();
   out += "],\"state\":" + (at_end ? health : std::string("null"));
-  append_number_field(
-      out,
-      "lag_ms",
-      static_cast<std::uint64_t>(std::max<std::int64_t>(0, now_us - oldest_us)) / 1000);
+  append_field(out,
+               "lag_ms",
+               static_cast<std::uint64_t>(std::max<std::int64_t>(0, now_us - oldest_us)) / 1000);
   if (at_end) {
     last_health_ = health;
   }

@@ -39,10 +39,8 @@ std::vector<std::string> read_values(store::archive::Archive& archive,
 }
 
 std::string position_json(const Span& span, Revision revision, std::uint64_t skip) {
-  return fmt::format(R"({{"generation":"{}","revision":{},"skip":{}}})",
-                     span.back().generation,
-                     revision.value,
-                     skip);
+  return net::to_json_text(
+      {{"generation", span.back().generation}, {"revision", revision.value}, {"skip", skip}});
 }
 
 }  // namespace

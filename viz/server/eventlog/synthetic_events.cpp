@@ -3,6 +3,8 @@
 #include "core/event/json_line.hpp"
 #include "core/text/json_writer.hpp"
 
+#include <boost/json/object.hpp>
+#include <boost/json/serialize.hpp>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -57,8 +59,8 @@ ingest::StoredEvent make_gap_event(const ingest::StoredEvent& next_event,
                         .term = next_event.term,
                         .module = event.module,
                         .level = event.level});
-  event.json += "{\"from\":" + std::to_string(from) + ",\"to\":" + std::to_string(to) +
-                ",\"why\":\"never arrived\"}}";
+  const boost::json::object details{{"from", from}, {"to", to}, {"why", "never arrived"}};
+  event.json += boost::json::serialize(details) + "}";
   return event;
 }
 

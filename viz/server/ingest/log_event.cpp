@@ -54,7 +54,7 @@ std::string format_details_json(const json::object& line) {
   }
   std::string text = json::serialize(kept);
   return text.size() > details_bytes_max
-             ? "{\"cut\":true,\"bytes\":" + std::to_string(text.size()) + "}"
+             ? json::serialize(json::object{{"cut", true}, {"bytes", text.size()}})
              : text;
 }
 
