@@ -386,16 +386,15 @@ std::optional<MemberReport> report_in_health(std::string_view body,
   if (!value || !value->is_object()) {
     return std::nullopt;
   }
-  const auto state = parse_service_state(net::get_string(value->get_object(), "service"));
-  if (!state) {
+  // An unknown or missing state must not be mistaken for `serving`.
+  const boost::json::object& fields = value->get_object();
+  if (!parse_service_state(net::get_string(fields, "service")) ||
+      !fields.contains("service_states")) {
     return std::nullopt;
   }
-  MemberReport report{.id = std::move(id),
-                      .time_us = now_us,
-                      .service = {*state},  // Release 0.1.0 reports only the first state.
-                      .observed_us = now_us,
-                      .is_public = true};
-  MetricReader{value->get_object()}("service_states", report.service);
+  MemberReport report{
+      .id = std::move(id), .time_us = now_us, .observed_us = now_us, .is_public = true};
+  MetricReader{fields}("service_states", report.service);
   return report;
 }
 

@@ -295,8 +295,9 @@ std::optional<MemberReport> report_in_status(const boost::json::object& status);
 inline constexpr const char* public_health_target = "/health?verbose&serializable=true";
 
 // Turns the body of the response to that request, whatever its HTTP status, into a public report,
-// which has only `id`, the member's most important state, and `now_us` as both of its times. `id`
-// is the member's address if its name is unknown. Returns nullopt if the body names no known state.
+// which has only `id`, the member's states, and `now_us` as both of its times. `id` is the member's
+// address if its name is unknown. Returns nullopt if the body lists no states, or if the most
+// important one is unknown.
 std::optional<MemberReport> report_in_health(std::string_view body,
                                              std::string id,
                                              std::int64_t now_us);

@@ -152,9 +152,7 @@ void check_quorum(Evaluation& evaluation) {
 void check_public_quorum(Evaluation& evaluation) {
   NameSet members;
   for (const auto& [id, report] : evaluation.public_reports()) {
-    // Release 0.1.0 reports only the first state.
-    if (report->service.has(ServiceState::no_leader) ||
-        report->service.has(ServiceState::awaiting_leader)) {
+    if (report->service.has(ServiceState::no_leader)) {
       members.insert(id);
     } else if (report->service.is_serving()) {
       return;  // This member may have a leader.

@@ -95,7 +95,8 @@ void Monitor::add(MemberReport report, std::int64_t now_us) {
     const bool is_new =
         report.time_us > known->time_us ||
         (report.time_us < known->time_us && report.observed_us > known->observed_us);
-    // In 0.2.0, an event that waited for a slow disk carries a report that is newer than itself.
+    // In the recordings and stores of 0.1.0 and 0.2.0, an event that waited for a slow disk carries
+    // a report that is newer than itself.
     known->observed_us = std::max(report.observed_us, known->observed_us);
     report.observed_us = known->observed_us;
     if (!is_new) {

@@ -58,12 +58,19 @@ MemberReport healthy_report(const char* id, const char* peer, const char* other_
           .peers = {{.id = peer, .rtt_us = 100}, {.id = other_peer, .rtt_us = 100}}};
 }
 
+// Returns the public report of a member to which only `state` applies.
+MemberReport public_report(const char* id, const std::string& state, std::int64_t now_us = 0) {
+  const std::string list = state == "serving" ? "[]" : "[\"" + state + "\"]";
+  const std::string body = R"({"service":")" + state + R"(","service_states":)" + list + "}";
+  return health::report_in_health(body, id, now_us).value();
+}
+
 TEST_CASE("a public report stands in for a member only while its full report is not current") {
   Monitor monitor;
   MemberReport full = healthy_report("a", "b", "c");
   full.cluster = "one";
   const auto probe_at = [&](std::int64_t now_us) {
-    monitor.add(*health::report_in_health(R"({"service":"starting"})", "a", now_us), now_us);
+    monitor.add(public_report("a", "starting", now_us), now_us);
     return monitor.verdict(now_us)->members.at("a");
   };
   monitor.add(full, 0);
@@ -361,8 +368,7 @@ TEST_CASE_FIXTURE(ThreeReports, "a member that is out of service is called by it
   for (const ServiceState state : {excluded, reloading, repairing, verifying, starting, blocked}) {
     const std::string name(graftd::name_of(state));
     c.service = {state, recovering};
-    const auto reported =
-        health::report_in_health(R"({"service":")" + name + "\"}", "c", 0).value();
+    const auto reported = public_report("c", name);
     CHECK(headline_of({a, b, c}) == "c is " + name + ". a is the leader.");
     CHECK(verdict_of({a, b, c}).details == "2 of 3 voters work normally, and none may fail.");
     CHECK(verdict_of({a, b, c}).needs_action);
@@ -410,12 +416,14 @@ TEST_CASE_FIXTURE(ThreeReports, "a joining member is routine while it makes prog
 }
 
 TEST_CASE("public reports show a lost quorum unless a member may have a leader") {
-  const auto lost = health::report_in_health(R"({"service":"no_leader"})", "a", 0).value();
-  const auto serving = health::report_in_health(R"({"service":"serving"})", "b", 0).value();
+  const auto lost = public_report("a", "no_leader");
+  const auto serving = public_report("b", "serving");
   CHECK(headline_of({lost}) == "a has no leader. No reachable member can write.");
   CHECK(verdict_of({lost}).level == Level::bad);
   CHECK(verdict_of({lost, serving}).level == Level::warn);
   CHECK_FALSE(health::report_in_health(R"({"health":"true"})", "a", 0));
+  CHECK_FALSE(health::report_in_health(R"({"service":"no_leader"})", "a", 0));
+  CHECK_FALSE(health::report_in_health(R"({"service":"x","service_states":["x"]})", "a", 0));
 }
 
 TEST_CASE_FIXTURE(ThreeReports, "the service survives encoding") {
