@@ -68,15 +68,12 @@ revert::Plan make_plan(etcdclient::Client& client,
 }
 
 // The reports count as observed at time 0.
-std::vector<health::MemberReport> reports_in(std::string_view statuses) {
-  const boost::json::object body = parse_body(statuses);
+std::vector<health::MemberReport> reports_in(const boost::json::object& statuses) {
   std::vector<health::MemberReport> reports;
-  if (const boost::json::object* members = find_object(body, "members")) {
-    for (const auto& member : *members) {
-      const boost::json::object* status = member.value().if_object();
-      if (auto report = status != nullptr ? health::report_in_status(*status) : std::nullopt) {
-        reports.push_back(*std::move(report));
-      }
+  for (const auto& member : statuses) {
+    const boost::json::object* status = member.value().if_object();
+    if (auto report = status != nullptr ? health::report_in_status(*status) : std::nullopt) {
+      reports.push_back(*std::move(report));
     }
   }
   return reports;
@@ -84,7 +81,7 @@ std::vector<health::MemberReport> reports_in(std::string_view statuses) {
 
 }  // namespace
 
-http::Response list_named_findings(std::string_view statuses) {
+http::Response list_named_findings(const boost::json::object& statuses) {
   std::vector<health::MemberReport> reports = reports_in(statuses);
   const std::vector<diagnosis::RuleMatch> matches = diagnosis::apply_rules(reports, 0);
   std::ranges::for_each(reports, &health::MemberReport::withhold_names);

@@ -315,18 +315,19 @@ bool Server::Impl::has_startup_token(const http::Request& request) const {
 // That also keeps out the other ports of a -host name, which the origin check admits.
 void Server::Impl::handle_store(const http::Request& request, const http::Responder& respond) {
   const std::string* type = request.header("content-type");
-  auto parsed = type != nullptr && type->starts_with("application/json")
-                    ? parse_store_request(request.body)
-                    : http::bad_request("the Content-Type must be application/json");
-  if (auto* rejection = std::get_if<http::Response>(&parsed)) {
-    return respond(std::move(*rejection));
+  if (type == nullptr || !type->starts_with("application/json")) {
+    return respond(http::bad_request("the Content-Type must be application/json"));
   }
-  auto& call = std::get<StoreRequest>(parsed);
+  std::expected<StoreRequest, http::Response> parsed = parse_store_request(request.body);
+  if (!parsed) {
+    return respond(std::move(parsed.error()));
+  }
+  StoreRequest& call = *parsed;
   if (is_replay) {
     return respond(
         http::json_error(404, "no_store", "a recording contains events, but no store to read"));
   }
-  if (call.is_write) {
+  if (call.route.is_write) {
     if (auto admitted = admit_store_write(*this, request, call.request); !admitted) {
       return respond(std::move(admitted.error()));
     }

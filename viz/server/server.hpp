@@ -50,6 +50,7 @@
 //   timeline_delta.hpp  incremental updates of the incident timeline
 //   authenticator.hpp   authentication, login sessions and the audit log; see also tokens.hpp
 //   ui_commands.hpp     fault injection requested from the web UI
+//   store_request.hpp   the table of the requests that the web UI may send to the store
 //   store_proxy.hpp     requests to the key-value store with the viewer's permissions
 //   console.hpp         decoded values and reverts
 //   assets.hpp          the static files of the web UI

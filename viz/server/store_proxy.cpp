@@ -1,16 +1,22 @@
 #include "viz/server/store_proxy.hpp"
 
-#include "core/text/json_writer.hpp"
+#include "net/encoding/json_text.hpp"
 #include "net/http/served_by_header.hpp"
 #include "net/http/server.hpp"
 #include "viz/json_value.hpp"
 #include "viz/server/console.hpp"
 
+#include <boost/json/object.hpp>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
 #include <algorithm>
-#include <array>
 #include <chrono>
+#include <cstdint>
+#include <expected>
 #include <future>
 #include <map>
+#include <optional>
 #include <utility>
 
 namespace graftd::viz::server {
@@ -21,39 +27,27 @@ using MemberResult = sources::ClusterAccess::Result;
 constexpr Duration member_probe_timeout = std::chrono::milliseconds(1500);
 constexpr Duration store_response_timeout = std::chrono::seconds(32);
 
-struct StoreRoute {
-  std::string_view method;
-  std::string_view path;  // A trailing '*' matches a number.
-  bool is_write = false;
-  bool has_local_form = false;
+// What the probes of a member have shown, from worst to best.
+enum class Reach : std::uint8_t {
+  silent,
+  misconfigured,  // Connecting fails for a lasting reason, which the viewer should see.
+  responds,
+  has_quorum,
 };
 
-constexpr std::array store_routes = {
-    StoreRoute{"GET", "/v1/kv", false, true},
-    StoreRoute{"GET", "/v1/history", false, true},
-    StoreRoute{"GET", "/v1/usage", false, true},
-    StoreRoute{"GET", "/v1/leases"},
-    StoreRoute{"GET", "/v1/leases/*"},
-    StoreRoute{"GET", "/v1/top"},
-    StoreRoute{"GET", "/v1/login"},
-    StoreRoute{"POST", "/v1/login"},
-    StoreRoute{"DELETE", "/v1/login"},
-    StoreRoute{"POST", "/key", true},
-    StoreRoute{"POST", "/v1/txn", true},
-    StoreRoute{"DELETE", "/v1/leases/*", true},
-    StoreRoute{"POST", "/v1/leader/transfer", true},
-    StoreRoute{"GET", "/vizor/findings"},
-    StoreRoute{"POST", "/vizor/describe"},
-    StoreRoute{"POST", "/vizor/revert", true},
-    StoreRoute{"GET", "/vizor/archive"},
-    StoreRoute{"GET", "/vizor/archive/health"},
+struct ChosenMember {
+  std::size_t index = 0;
+  Reach reach = Reach::silent;
 };
 
-bool is_visible_ascii(std::string_view text) {
-  return std::ranges::all_of(text, [](char c) { return c > ' ' && c <= '~'; });
+http::Response link_required_error() {
+  return http::json_error(
+      403,
+      "link_required",
+      "an archive holds every key and secret; open the link that vizor printed at startup");
 }
 
-// The body is never a page, whatever the member has sent.
+// The member's content type is replaced, so that a browser never renders the body as a page.
 http::Response to_viewer(MemberResult result) {
   if (!result) {
     const http::ClientError& error = result.error();
@@ -62,22 +56,82 @@ http::Response to_viewer(MemberResult result) {
                : http::json_error(502, "cluster_unavailable", error.message);
   }
   http::Response response = http::json_response(result->status, std::move(result->body));
-  response.headers.emplace_back("X-Graftd-Served-By", *result->header(http::served_by_header));
+  response.headers.emplace_back(http::served_by_header, *result->header(http::served_by_header));
   return response;
 }
 
-// A member that has just lost its quorum lets this probe time out, so a failure does not show that
-// the member is down.
-bool reaches_quorum(sources::ClusterAccess& cluster,
-                    const HostPort& address,
-                    const sources::Caller& caller) {
-  const MemberResult probe =
+// The probes need no credentials, and show within seconds whether a member can serve a request
+// that may itself take much longer.
+Reach probe_member(sources::ClusterAccess& cluster,
+                   const HostPort& address,
+                   const sources::Caller& caller) {
+  const MemberResult live = cluster.probe(address, "/livez", caller, member_probe_timeout);
+  if (!live) {
+    return live.error().is_permanent ? Reach::misconfigured : Reach::silent;
+  }
+  // A member that has just lost its quorum lets this probe time out, so a failure does not show
+  // that the member is down.
+  const MemberResult ready =
       cluster.probe(address, "/readyz/linearizable_read", caller, member_probe_timeout);
-  return probe && probe->status < 500;
+  return ready && ready->status < 500 ? Reach::has_quorum : Reach::responds;
+}
+
+// Probes the members in turn, from the index `first` on, until one has a quorum. Returns the best
+// of them, or `first` if all are silent.
+ChosenMember choose_member(sources::ClusterAccess& cluster,
+                           const std::vector<HostPort>& addresses,
+                           std::size_t first,
+                           const sources::Caller& caller) {
+  ChosenMember best{.index = first};
+  for (std::size_t i = 0; i < addresses.size() && best.reach != Reach::has_quorum; ++i) {
+    const std::size_t index = (first + i) % addresses.size();
+    const Reach reach = probe_member(cluster, addresses[index], caller);
+    if (reach != Reach::silent && reach >= best.reach) {
+      best = {index, reach};
+    }
+  }
+  return best;
+}
+
+// Sends `request` to all `addresses`, of which there must be at least one. Returns
+// {"NAME":RESPONSE} for the members that succeed. If none does, fails with the error that has the
+// lowest status, because a member's refusal says more than another member's absence.
+std::expected<boost::json::object, http::Response> ask_all_members(
+    sources::ClusterAccess& cluster,
+    const std::vector<HostPort>& addresses,
+    const http::Request& request,
+    const sources::Caller& caller) {
+  std::vector<std::future<http::Response>> calls;
+  calls.reserve(addresses.size());
+  for (const HostPort& address : addresses) {
+    calls.push_back(std::async(std::launch::async, [&] {
+      return to_viewer(cluster.call(address, request, caller, member_probe_timeout));
+    }));
+  }
+  std::map<std::string, boost::json::value> bodies;
+  std::vector<http::Response> failures;
+  for (std::future<http::Response>& call : calls) {
+    http::Response response = call.get();
+    if (response.status == 200) {
+      bodies[*response.header(http::served_by_header)] =
+          parse_json(response.body, {}).value_or(nullptr);
+    } else {
+      failures.push_back(std::move(response));
+    }
+  }
+  if (bodies.empty()) {
+    return std::unexpected(std::ranges::min(failures, {}, &http::Response::status));
+  }
+  return boost::json::object(bodies.begin(), bodies.end());
+}
+
+void use_local_form(http::Request& request) {
+  request.query += request.query.empty() ? "level=local" : "&level=local";
+  request.target = request.path + "?" + request.query;
 }
 
 // A key can be far longer than a URL, so members also accept it as the body of a read.
-void move_long_key_to_body(http::Request& request) {
+void move_long_key_to_body(const StoreRoute& route, http::Request& request) {
   if (request.method != "GET" || request.target.size() <= http::ServerOptions{}.target_bytes_max) {
     return;
   }
@@ -85,121 +139,88 @@ void move_long_key_to_body(http::Request& request) {
   if (!parameters) {
     return;
   }
-  request.target = request.path;
-  char separator = '?';
+  std::vector<std::string> kept;
   for (auto& [name, value] : *parameters) {
     if (name == "after") {
       request.body = std::move(value);
-      continue;
+    } else if (!route.lists_keys && (name == "key" || name == "prefix")) {
+      request.body = std::move(value);
+      kept.push_back(name + "=");  // The empty parameter says what the body is.
+    } else {
+      kept.push_back(http::percent_encode(name) + "=" + http::percent_encode(value));
     }
-    if (request.path != "/v1/kv" && (name == "key" || name == "prefix")) {
-      request.body = std::exchange(value, "");
-    }
-    request.target += separator + http::percent_encode(name) + "=" + http::percent_encode(value);
-    separator = '&';
   }
+  request.target =
+      kept.empty() ? request.path : fmt::format("{}?{}", request.path, fmt::join(kept, "&"));
 }
 
 }  // namespace
 
-std::variant<StoreRequest, http::Response> parse_store_request(std::string_view body) {
-  const std::optional<boost::json::value> value = parse_json(body, {});
-  const boost::json::object fields =
-      value && value->is_object() ? value->get_object() : boost::json::object();
-  StoreRequest parsed{.request = {.method = std::string(get_string(fields, "method")),
-                                  .target = std::string(get_string(fields, "target")),
-                                  .body = std::string(get_string(fields, "body"))},
-                      .token = std::string(get_string(fields, "token")),
-                      .node = std::string(get_string(fields, "node"))};
-  http::Request& request = parsed.request;
-  if (!is_visible_ascii(request.target) || !is_visible_ascii(parsed.token)) {
-    return http::bad_request("the target and the token must be printable ASCII without spaces");
-  }
-  request.path = request.target.substr(0, request.target.find('?'));
-  request.query = request.target.substr(std::min(request.path.size() + 1, request.target.size()));
-  const std::size_t number = request.path.find_last_not_of("0123456789") + 1;
-  const std::string pattern =
-      number < request.path.size() ? request.path.substr(0, number) + "*" : request.path;
-  const auto* route = std::ranges::find_if(store_routes, [&](const StoreRoute& candidate) {
-    return candidate.method == request.method && candidate.path == pattern;
-  });
-  if (route == store_routes.end()) {
-    return http::bad_request(
-        R"(expected a request of the web UI, such as {"method":"GET","target":"/v1/usage"}; send )"
-        "others to a member");
-  }
-  // Without a token of the viewer, the request could revoke the one that vizor has.
-  if (request.method == "DELETE" && request.path == "/v1/login" && parsed.token.empty()) {
-    return http::bad_request("signing out requires the token that is to be revoked");
-  }
-  parsed.is_write = route->is_write;
-  parsed.has_local_form = route->has_local_form;
-  return parsed;
-}
-
-// The probes need no credentials, and show within a second whether a member can serve a request
-// that may itself take much longer.
 http::Response StoreProxy::forward(StoreRequest request, bool uses_own_credentials) {
-  if (request.request.path == "/vizor/describe") {
-    return describe_value(request.request);
+  // A request to describe a value contains that value, so it needs neither archive nor cluster.
+  const bool needs_store = request.route.handler != StoreHandler::describe_value;
+  if (needs_store && archive_) {
+    return uses_own_credentials ? archive_->answer(request.request) : link_required_error();
   }
-  if (archive_) {
-    return uses_own_credentials ? archive_->answer(request.request)
-                                : http::json_error(403,
-                                                   "link_required",
-                                                   "an archive holds every key and secret; open "
-                                                   "the link that vizor printed at startup");
-  }
-  const std::vector<HostPort> addresses =
-      cluster_.addresses(!request.token.empty() || http::carries_credentials(request.request));
-  if (addresses.empty()) {
-    return http::json_error(
-        404, "no_store", "vizor knows no running graftd member; start it with -nodes HOST:PORT");
+  std::vector<HostPort> addresses;
+  if (needs_store) {
+    addresses =
+        cluster_.addresses(!request.token.empty() || http::carries_credentials(request.request));
+    if (addresses.empty()) {
+      return http::json_error(
+          404, "no_store", "vizor knows no running graftd member; start it with -nodes HOST:PORT");
+    }
   }
   const sources::Caller caller{uses_own_credentials, std::move(request.token)};
-  if (request.request.path == "/vizor/revert") {
-    return revert_keys(request.request, cluster_.etcd_options(caller));
-  }
-  if (request.request.path == "/v1/top") {
-    return forward_to_all(addresses, request.request, caller);
-  }
-  if (request.request.path == "/vizor/findings") {
-    const http::Response statuses =
-        forward_to_all(addresses, {.method = "GET", .target = "/v1/status"}, caller);
-    return statuses.status == 200 ? list_named_findings(statuses.body) : statuses;
-  }
-  if (!request.node.empty()) {
-    return forward_to_named(addresses, std::move(request), caller);
-  }
-  std::size_t chosen = preferred_ % addresses.size();
-  bool has_quorum = false;
-  bool has_response = false;
-  bool is_misconfigured = false;
-  for (std::size_t i = 0, first = chosen; i < addresses.size() && !has_quorum; ++i) {
-    const std::size_t index = (first + i) % addresses.size();
-    const MemberResult probe =
-        cluster_.probe(addresses[index], "/livez", caller, member_probe_timeout);
-    has_quorum = probe && reaches_quorum(cluster_, addresses[index], caller);
-    if (probe || (probe.error().is_permanent && !has_response)) {
-      chosen = index;
+  return run_handler(addresses, std::move(request), caller);
+}
+
+http::Response StoreProxy::run_handler(const std::vector<HostPort>& addresses,
+                                       StoreRequest request,
+                                       const sources::Caller& caller) {
+  switch (request.route.handler) {
+    case StoreHandler::one_member:
+      break;
+    case StoreHandler::all_members: {
+      const auto members = ask_all_members(cluster_, addresses, request.request, caller);
+      return members ? http::json_response(
+                           200, net::to_json_text(boost::json::object{{"members", *members}}))
+                     : members.error();
     }
-    has_response = has_response || probe.has_value();
-    is_misconfigured = is_misconfigured || (!probe && probe.error().is_permanent);
+    case StoreHandler::list_named_findings: {
+      const auto statuses =
+          ask_all_members(cluster_, addresses, {.method = "GET", .target = "/v1/status"}, caller);
+      return statuses ? list_named_findings(*statuses) : statuses.error();
+    }
+    case StoreHandler::revert_keys:
+      return revert_keys(request.request, cluster_.etcd_options(caller));
+    case StoreHandler::describe_value:
+      return describe_value(request.request);
   }
+  if (request.node.empty()) {
+    return forward_to_best(addresses, std::move(request), caller);
+  }
+  return forward_to_named(addresses, std::move(request), caller);
+}
+
+http::Response StoreProxy::forward_to_best(const std::vector<HostPort>& addresses,
+                                           StoreRequest request,
+                                           const sources::Caller& caller) {
+  const ChosenMember member =
+      choose_member(cluster_, addresses, preferred_ % addresses.size(), caller);
   // A paused member would execute the write when it resumes, long after the viewer has given up.
-  if (request.is_write && !has_response && !is_misconfigured) {
+  if (request.route.is_write && member.reach == Reach::silent) {
     return http::json_error(
         503, "unavailable", "no member responds; check that the members are running");
   }
-  preferred_ = chosen;
-  const bool is_stale = !has_quorum && request.has_local_form;
+  preferred_ = member.index;
+  const bool is_stale = member.reach != Reach::has_quorum && request.route.has_local_form;
   if (is_stale) {
-    request.request.query += request.request.query.empty() ? "level=local" : "&level=local";
-    request.request.target = request.request.path + "?" + request.request.query;
+    use_local_form(request.request);
   }
-  move_long_key_to_body(request.request);
-  http::Response response = to_viewer(
-      cluster_.call(addresses[chosen], std::move(request.request), caller, store_response_timeout));
+  move_long_key_to_body(request.route, request.request);
+  http::Response response = to_viewer(cluster_.call(
+      addresses[member.index], std::move(request.request), caller, store_response_timeout));
   if (is_stale) {
     response.headers.emplace_back("X-Graftd-Stale", "true");
   }
@@ -222,35 +243,6 @@ http::Response StoreProxy::forward_to_named(const std::vector<HostPort>& address
       "unavailable",
       "the node does not respond, so the request was not sent; choose another node, or if the "
       "nodes use TLS, check whether they require a certificate from you");
-}
-
-http::Response StoreProxy::forward_to_all(const std::vector<HostPort>& addresses,
-                                          const http::Request& request,
-                                          const sources::Caller& caller) {
-  std::vector<std::future<http::Response>> calls;
-  calls.reserve(addresses.size());
-  for (const HostPort& address : addresses) {
-    calls.push_back(std::async(std::launch::async, [&] {
-      return to_viewer(cluster_.call(address, request, caller, member_probe_timeout));
-    }));
-  }
-  std::map<std::string, std::string> bodies;
-  http::Response failure{.status = 599};
-  for (std::future<http::Response>& call : calls) {
-    http::Response response = call.get();
-    if (response.status == 200) {
-      bodies[*response.header("X-Graftd-Served-By")] = std::move(response.body);
-    } else if (response.status < failure.status) {
-      failure = std::move(response);
-    }
-  }
-  // The bodies are already serialized, so they are embedded without a JSON tree.
-  std::string out = "{\"members\":{";
-  append_list(out, bodies, [&](const auto& member) {
-    append_json_string(out, member.first);
-    out += ":" + member.second;
-  });
-  return bodies.empty() ? failure : http::json_response(200, out + "}}");
 }
 
 }  // namespace graftd::viz::server

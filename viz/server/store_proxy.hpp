@@ -3,13 +3,12 @@
 #include "net/http/message.hpp"
 #include "viz/keys/archive/console.hpp"
 #include "viz/server/sources/cluster_access.hpp"
+#include "viz/server/store_request.hpp"
 
 #include <atomic>
 #include <cstddef>
 #include <memory>
 #include <string>
-#include <string_view>
-#include <variant>
 #include <vector>
 
 // POST /api/store: passes one request of the web UI to the cluster's HTTP API.
@@ -22,19 +21,6 @@
 
 namespace graftd::viz::server {
 
-// A request that the web UI may send to a member.
-struct StoreRequest {
-  http::Request request;  // With its method, target, path, query and body.
-  std::string token{};    // The viewer's cluster token; may be empty.
-  std::string node{};     // The member that must receive the request; empty to let vizor choose.
-  bool is_write = false;
-  bool has_local_form = false;  // A member without a quorum can serve it with level=local.
-};
-
-// Parses {"method":"GET","target":"/v1/kv?prefix=a","body":"","token":"","node":""}. Returns a 400
-// response if it is malformed, or the web UI has no use for that route.
-std::variant<StoreRequest, http::Response> parse_store_request(std::string_view body);
-
 // Chooses a member for each request and returns its response. Thread-safe.
 class StoreProxy {
  public:
@@ -46,18 +32,20 @@ class StoreProxy {
 
   // Sends `request` once, so a write is never repeated. Blocks for up to half a minute. The header
   // X-Graftd-Served-By marks a member's response, and X-Graftd-Stale a read without a quorum.
-  // /v1/top goes to all members, and yields {"members":{"NAME":RESPONSE}}. vizor's own errors are
-  // 404 `no_store`, 403 `certificate_required`, 502 `cluster_unavailable`, and 503 `unavailable`
-  // for a write, or a request to a named member, that was not sent.
+  // vizor's own errors are 404 `no_store`, 403 `certificate_required`, 502 `cluster_unavailable`,
+  // and 503 `unavailable` for a write, or a request to a named member, that was not sent.
   http::Response forward(StoreRequest request, bool uses_own_credentials);
 
  private:
+  http::Response run_handler(const std::vector<HostPort>& addresses,
+                             StoreRequest request,
+                             const sources::Caller& caller);
+  http::Response forward_to_best(const std::vector<HostPort>& addresses,
+                                 StoreRequest request,
+                                 const sources::Caller& caller);
   http::Response forward_to_named(const std::vector<HostPort>& addresses,
                                   StoreRequest request,
                                   const sources::Caller& caller);
-  http::Response forward_to_all(const std::vector<HostPort>& addresses,
-                                const http::Request& request,
-                                const sources::Caller& caller);
 
   sources::ClusterAccess& cluster_;
   std::unique_ptr<archive::Console> archive_;
