@@ -18,6 +18,30 @@ constexpr std::size_t report_bytes_max = 12 << 10;
 // Numbers are clamped to this magnitude, so that the arithmetic of the rules cannot overflow.
 constexpr std::int64_t metric_max = std::int64_t{1} << 53;
 
+std::string_view alarm_name(SpaceAlarm alarm) {
+  switch (alarm) {
+    case SpaceAlarm::none:
+      break;
+    case SpaceAlarm::automatic:
+      return "automatic";
+    case SpaceAlarm::strict:
+      return "strict";
+    case SpaceAlarm::manual:
+      return "manual";
+  }
+  return "";
+}
+
+// An alarm of an unknown kind is still an alarm.
+SpaceAlarm parse_alarm(std::string_view name) {
+  for (const SpaceAlarm alarm : {SpaceAlarm::none, SpaceAlarm::strict, SpaceAlarm::manual}) {
+    if (name == alarm_name(alarm)) {
+      return alarm;
+    }
+  }
+  return SpaceAlarm::automatic;
+}
+
 constexpr auto visit_peer_fields = [](auto& peer, auto visit) {
   visit("id", peer.id);
   visit("silent_us", peer.silent_us);
@@ -232,6 +256,10 @@ struct MetricWriter {
     (*this)(name, std::string(dial_error_code(value)));
   }
 
+  void operator()(std::string_view name, SpaceAlarm value) const {
+    (*this)(name, std::string(alarm_name(value)));
+  }
+
   template <class Item, class Fields>
   void operator()(std::string_view name,
                   const std::vector<Item>& items,
@@ -282,6 +310,10 @@ struct MetricReader {
 
   void operator()(std::string_view name, DialError& value) const {
     value = parse_dial_error(net::get_string(object, name));
+  }
+
+  void operator()(std::string_view name, SpaceAlarm& value) const {
+    value = parse_alarm(net::get_string(object, name));
   }
 
   // Skips the items in which the field `required` is empty.

@@ -148,6 +148,14 @@ struct RepeatedWarning {
   bool operator==(const RepeatedWarning&) const = default;
 };
 
+// The state of the NOSPACE alarm.
+enum class SpaceAlarm : std::uint8_t {
+  none,
+  automatic,  // It ends by itself once there is room.
+  strict,     // The quota is strict, so the alarm lasts until an operator disarms it.
+  manual,     // An operator has raised it.
+};
+
 // One health report. An optional metric is nullopt if there was nothing to measure.
 struct MemberReport {
   std::string id;
@@ -233,7 +241,7 @@ struct MemberReport {
   bool is_memory_scarcer = false;
   std::int64_t largest_prefix_percent = 0;  // Its share of the data; 0 while there is room.
   std::string quota_member{};  // The member with the smallest quota, which applies to all.
-  std::string alarm{};         // The NOSPACE alarm: "automatic", "strict", "manual" or empty.
+  SpaceAlarm alarm = SpaceAlarm::none;
 
   bool disk_full = false;  // The free space is below the reserve.
   std::optional<std::int64_t> disk_free_bytes{};

@@ -24,7 +24,8 @@ std::string quota_advice(const MemberReport& report) {
   } else if (report.uses_etcd_flags) {
     enlarge = "raise `--quota-backend-bytes` on every member";
   }
-  const char* disarm = report.alarm == "strict" ? " Then run `etcdctl alarm disarm`." : "";
+  const char* disarm =
+      report.alarm == health::SpaceAlarm::strict ? " Then run `etcdctl alarm disarm`." : "";
   if (report.history_bytes > report.live_bytes) {
     return fmt::format(
         "Compact the history with `graftd client compact`.{} To keep it small, set "
@@ -306,7 +307,7 @@ void check_restarts(Evaluation& evaluation, const MemberReport& report) {
 void check_quota(Evaluation& evaluation, const MemberReport& report) {
   const std::int64_t used_bytes = report.live_bytes + report.history_bytes;
   const std::int64_t percent = report.quota_bytes > 0 ? used_bytes * 100 / report.quota_bytes : 0;
-  const bool has_alarm = !report.alarm.empty();
+  const bool has_alarm = report.alarm != health::SpaceAlarm::none;
   if (!has_alarm && percent < health::nearly_full_percent) {
     return;
   }
@@ -350,11 +351,11 @@ void check_quota(Evaluation& evaluation, const MemberReport& report) {
         "it runs again.",
         member);
   }
-  if (report.alarm == "manual") {
+  if (report.alarm == health::SpaceAlarm::manual) {
     finding.members = evaluation.current_members();
     finding.explanation = "An operator raised the NOSPACE alarm.";
     finding.advice = "Clear the alarm with `etcdctl alarm disarm`.";
-  } else if (report.alarm == "strict" && percent < health::nearly_full_percent) {
+  } else if (report.alarm == health::SpaceAlarm::strict && percent < health::nearly_full_percent) {
     finding.explanation =
         fmt::format("The NOSPACE alarm is active, although only {} of {} is in use.",
                     size_text(used_bytes),

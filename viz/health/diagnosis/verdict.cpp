@@ -38,7 +38,8 @@ bool holds_up_writes(const MemberReport& leader) {
 
 // The leader's service state also covers the disks of the quorum.
 bool rejects_writes(const MemberReport& leader) {
-  return !leader.alarm.empty() || leader.service.has(ServiceState::corrupt_alarm) ||
+  return leader.alarm != health::SpaceAlarm::none ||
+         leader.service.has(ServiceState::corrupt_alarm) ||
          leader.service.has(ServiceState::disk_full);
 }
 

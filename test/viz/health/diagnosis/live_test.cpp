@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <string>
+#include <utility>
 #include <vector>
 
 // Tests the health reports, the rules and the Monitor.
@@ -234,8 +235,36 @@ TEST_CASE_FIXTURE(ThreeReports, "only live data counts toward the quota warning"
   a.live_bytes = 80;
   CHECK(causes() == "quota-exceeded b");
   CHECK(worst().severity == Severity::warning);
-  a.alarm = "automatic";
+  a.alarm = health::SpaceAlarm::automatic;
   CHECK(worst().severity == Severity::critical);
+}
+
+TEST_CASE_FIXTURE(ThreeReports, "an alarm that a full store does not explain must be disarmed") {
+  a.quota_bytes = a.db_bytes = 100;
+  a.quota_member = "b";
+  a.alarm = health::SpaceAlarm::manual;
+  CHECK(causes() == "quota-exceeded a b c");
+  CHECK(worst().explanation == "An operator raised the NOSPACE alarm.");
+  a.alarm = health::SpaceAlarm::strict;
+  CHECK(causes() == "quota-exceeded b");
+  CHECK(worst().advice == "Clear the alarm with `etcdctl alarm disarm`.");
+  a.live_bytes = 80;
+  CHECK(worst().advice.starts_with("Delete keys"));
+}
+
+TEST_CASE_FIXTURE(ThreeReports, "alarms are encoded by the names that recordings contain") {
+  using enum health::SpaceAlarm;
+  CHECK_FALSE(health::encode_report(a).contains("alarm"));
+  for (const auto& [alarm, name] : {std::pair(automatic, "automatic"),
+                                    std::pair(strict, "strict"),
+                                    std::pair(manual, "manual")}) {
+    a.alarm = alarm;
+    boost::json::object encoded = boost::json::parse(health::encode_report(a)).as_object();
+    CHECK((encoded.at("alarm").as_string() == name));
+    CHECK((health::parse_report(encoded) == a));
+    encoded["alarm"] = "of a later release";
+    CHECK((health::parse_report(encoded)->alarm != none));
+  }
 }
 
 TEST_CASE_FIXTURE(ThreeReports, "lag, churn and skew are found, also with a clock an hour ahead") {
