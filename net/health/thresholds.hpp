@@ -2,6 +2,7 @@
 
 #include "net/health/member_report.hpp"
 
+#include <chrono>
 #include <cstdint>
 
 namespace graftd::health {
@@ -21,12 +22,12 @@ inline constexpr std::int64_t silence_us = 3'500'000;
 // A member that shut down cleanly may stay away for this long.
 inline constexpr std::int64_t restart_us = 60'000'000;
 // A disk is slow if slow writes took this long in total within the latency window,
-inline constexpr std::int64_t slow_fsync_total_us = 2'500'000;
+inline constexpr std::chrono::milliseconds slow_fsync_total{2500};
 // or if the median of at least this many writes is slow.
 inline constexpr std::int64_t slow_fsync_count = 3;
 // A log write of this length makes a slow disk critical, because a request that needs two times
 // out.
-inline constexpr std::int64_t stalled_fsync_us = 2'500'000;
+inline constexpr std::chrono::milliseconds stalled_fsync{2500};
 // A process counts as paused if it did not run for this long.
 inline constexpr std::int64_t pause_us = 2'000'000;
 // A follower lags if it lacks an entry that was committed this long ago.
@@ -40,7 +41,7 @@ inline constexpr std::int64_t disruptive_loss_percent = 20;
 // The leader churns from this many unplanned elections within election_window_us.
 inline constexpr std::int64_t elections = 3;
 // A clock is skewed from this distance to the members' median clock.
-inline constexpr std::int64_t clock_offset_us = 1'000'000;
+inline constexpr std::chrono::seconds clock_offset{1};
 // A process is starved if this many seconds of the starvation window were.
 inline constexpr std::int64_t starved_seconds = 4;
 // A link is lossy if it lost packets in this many seconds of the loss window.
@@ -60,7 +61,7 @@ inline constexpr std::int64_t lease_growth = 5000;
 // A disk will soon be full if the space above its reserve is less than the reserve or than this,
 inline constexpr std::int64_t disk_headroom_bytes = 32 << 20;
 // or lasts for less than this at the current rate.
-inline constexpr std::int64_t disk_full_in_seconds = 600;
+inline constexpr std::chrono::minutes disk_full_in{10};
 // A member may take this long to join or recover, and an attempt may fail for this long.
 inline constexpr std::int64_t grace_us = 10'000'000;
 // A member that applies no entry for this long lets requests time out.

@@ -30,6 +30,17 @@ Finding& Evaluation::add(Finding finding, std::int64_t magnitude, std::int64_t d
   return matches_.back().finding;
 }
 
+void Evaluation::add_ended(Finding finding,
+                           WallInstant end,
+                           Duration length,
+                           std::int64_t magnitude) {
+  finding.first_us = (end - length).time_since_epoch().count();
+  finding.last_us = end.time_since_epoch().count();
+  finding.ongoing = false;
+  finding.count = 1;
+  matches_.push_back({std::move(finding), magnitude});
+}
+
 bool Evaluation::has_finding(const std::string& member, CauseCode cause, Severity at_least) const {
   return std::ranges::any_of(matches_, [&](const RuleMatch& match) {
     return match.finding.cause == cause && match.finding.severity >= at_least &&

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "core/base/types.hpp"
 #include "viz/health/diagnosis/rules.hpp"
 
 #include <algorithm>
@@ -76,6 +77,8 @@ class Evaluation {
   // Records an ongoing finding that has lasted for `duration_us`. The result is valid until the
   // next call.
   Finding& add(Finding finding, std::int64_t magnitude = 0, std::int64_t duration_us = 0);
+  // Records a finding that lasted for `length`, and ended at `end` on the observer's clock.
+  void add_ended(Finding finding, WallInstant end, Duration length, std::int64_t magnitude = 0);
   // Like add(), for a fault that a member injects itself.
   void add_injected(Finding finding, std::int64_t magnitude = 0);
 

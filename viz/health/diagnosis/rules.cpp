@@ -1,11 +1,14 @@
 #include "viz/health/diagnosis/rules.hpp"
 
+#include "viz/health/diagnosis/capacity_rules.hpp"
+#include "viz/health/diagnosis/certificate_rules.hpp"
 #include "viz/health/diagnosis/clients_rules.hpp"
 #include "viz/health/diagnosis/configuration_rules.hpp"
 #include "viz/health/diagnosis/consensus_rules.hpp"
+#include "viz/health/diagnosis/disk_rules.hpp"
 #include "viz/health/diagnosis/integrity_rules.hpp"
 #include "viz/health/diagnosis/network_rules.hpp"
-#include "viz/health/diagnosis/resources_rules.hpp"
+#include "viz/health/diagnosis/process_rules.hpp"
 
 #include <algorithm>
 #include <utility>
