@@ -39,7 +39,7 @@ boost::system::result<int, ClientError> open_connection(const HostPort& endpoint
   if (!addresses) {
     return ClientError{false, prefix + addresses.error().message};
   }
-  const boost::system::result<int> socket = net::connect_tcp(addresses->get(), deadline);
+  const auto socket = net::connect_tcp(addresses->get(), deadline);
   if (!socket) {
     const bool timed_out = socket.error() == boost::system::errc::timed_out;
     return ClientError{.message = prefix + (timed_out ? "no response before the timeout"

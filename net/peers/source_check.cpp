@@ -123,11 +123,11 @@ void SourceCheck::start(boost::asio::io_context& loop,
   lookup_->loop = &loop;
   lookup_->done = std::move(done);
   // Lookup threads are limited, so all names share one.
-  const auto error = net::start_lookup_thread([lookup = lookup_, source, dns_names] {
+  const auto started = net::spawn_lookup([lookup = lookup_, source, dns_names] {
     const bool matches = matches_in_dns(source, dns_names);
     return [lookup, matches] { lookup->post_outcome(matches); };
   });
-  if (error) {
+  if (!started) {
     const auto notify = std::exchange(lookup_->done, nullptr);
     notify(false);
   }

@@ -26,8 +26,8 @@ bool wait_for_socket(int socket, short events, std::chrono::steady_clock::time_p
   }
 }
 
-boost::system::result<int> connect_tcp(const addrinfo* addresses,
-                                       std::chrono::steady_clock::time_point deadline) {
+std::expected<int, boost::system::error_code> connect_tcp(
+    const addrinfo* addresses, std::chrono::steady_clock::time_point deadline) {
   try {
     boost::asio::io_context loop(1);
     std::optional<Connector::Result> outcome;
@@ -36,15 +36,18 @@ boost::system::result<int> connect_tcp(const addrinfo* addresses,
         addresses, deadline, [&](Connector::Result result) { outcome.emplace(std::move(result)); });
     loop.run_until(deadline);
     if (!outcome) {
-      return connector.give_up();
+      return std::unexpected(connector.give_up());
     }
-    boost::asio::ip::tcp::socket& socket = outcome->value();
+    if (!outcome->has_value()) {
+      return std::unexpected(outcome->error());
+    }
+    boost::asio::ip::tcp::socket& socket = **outcome;
     socket.native_non_blocking(true);
     socket.set_option(boost::asio::ip::tcp::no_delay(true));
     ::fcntl(socket.native_handle(), F_SETFD, FD_CLOEXEC);
-    return {boost::system::in_place_value, socket.release()};
+    return socket.release();
   } catch (const boost::system::system_error& error) {
-    return error.code();  // The loop needs file descriptors too.
+    return std::unexpected(error.code());  // The loop needs file descriptors too.
   }
 }
 

@@ -1,8 +1,9 @@
 #pragma once
 
-#include <boost/system/result.hpp>
+#include <boost/system/error_code.hpp>
 
 #include <chrono>
+#include <expected>
 #include <netdb.h>
 
 // Socket operations that block the calling thread until a deadline, for clients without an event
@@ -17,7 +18,7 @@ bool wait_for_socket(int socket, short events, std::chrono::steady_clock::time_p
 // Connects to one address of a getaddrinfo(3) list, as Connector does. Returns a non-blocking
 // socket with TCP_NODELAY, which the caller must close, or an errno value
 // (ETIMEDOUT at the deadline).
-boost::system::result<int> connect_tcp(const addrinfo* addresses,
-                                       std::chrono::steady_clock::time_point deadline);
+std::expected<int, boost::system::error_code> connect_tcp(
+    const addrinfo* addresses, std::chrono::steady_clock::time_point deadline);
 
 }  // namespace graftd::net

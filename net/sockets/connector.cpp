@@ -79,7 +79,7 @@ void Connector::on_attempt_ended(std::size_t attempt, const boost::system::error
     start_attempt();
   } else if (race_->failures == race_->endpoints.size()) {
     const Callback callback = std::move(race_->callback);
-    callback(give_up());
+    callback(std::unexpected(give_up()));
   }
 }
 

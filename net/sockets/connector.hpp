@@ -4,9 +4,10 @@
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
-#include <boost/system/result.hpp>
+#include <boost/system/error_code.hpp>
 
 #include <chrono>
+#include <expected>
 #include <functional>
 #include <memory>
 #include <netdb.h>
@@ -20,7 +21,7 @@ namespace graftd::net {
 class Connector {
  public:
   // The connected socket, or an error as give_up() returns it.
-  using Result = boost::system::result<boost::asio::ip::tcp::socket>;
+  using Result = std::expected<boost::asio::ip::tcp::socket, boost::system::error_code>;
   using Callback = std::function<void(Result)>;
 
   // `loop` must outlive this object.

@@ -8,7 +8,6 @@
 #include <condition_variable>
 #include <mutex>
 #include <optional>
-#include <stdexcept>
 #include <system_error>
 #include <thread>
 
@@ -49,21 +48,21 @@ Result resolve_blocking(const ResolveFunction& resolver,
   addrinfo* first = nullptr;
   const int status = resolver(host.c_str(), port.c_str(), &hints, &first);
   if (status != 0) {
-    return ResolveError{fmt::format("cannot resolve the host name ({})", ::gai_strerror(status))};
+    return std::unexpected(
+        ResolveError{fmt::format("cannot resolve the host name ({})", ::gai_strerror(status))});
   }
   return AddressList(first);
 }
 
 // `on_done` runs on the lookup thread.
-std::optional<ResolveError> start_resolving(const std::string& host,
-                                            const std::string& port,
-                                            ResolveFunction resolver,
-                                            std::function<void(Result)> on_done) {
-  return start_lookup_thread(
-      [host, port, resolver = std::move(resolver), on_done = std::move(on_done)] {
-        const auto result = std::make_shared<Result>(resolve_blocking(resolver, host, port));
-        return [on_done, result] { on_done(std::move(*result)); };
-      });
+std::expected<void, ResolveError> spawn_resolver(const std::string& host,
+                                                 const std::string& port,
+                                                 ResolveFunction resolver,
+                                                 std::function<void(Result)> on_done) {
+  return spawn_lookup([host, port, resolver = std::move(resolver), on_done = std::move(on_done)] {
+    const auto result = std::make_shared<Result>(resolve_blocking(resolver, host, port));
+    return [on_done, result] { on_done(std::move(*result)); };
+  });
 }
 
 // Shared between resolve_host() and its lookup thread.
@@ -75,10 +74,10 @@ struct SharedResult {
 
 }  // namespace
 
-std::optional<ResolveError> start_lookup_thread(std::function<std::function<void()>()> lookup) {
+std::expected<void, ResolveError> spawn_lookup(std::function<std::function<void()>()> lookup) {
   if (lookups_in_progress().fetch_add(1) >= lookups_max) {
     lookups_in_progress().fetch_sub(1);
-    return ResolveError{"too many DNS lookups are in progress"};
+    return std::unexpected(ResolveError{"too many DNS lookups are in progress"});
   }
   try {
     std::thread([lookup = std::move(lookup)] {
@@ -88,9 +87,10 @@ std::optional<ResolveError> start_lookup_thread(std::function<std::function<void
     }).detach();
   } catch (const std::system_error& error) {
     lookups_in_progress().fetch_sub(1);
-    return ResolveError{std::string("cannot start the DNS lookup: ") + error.what()};
+    return std::unexpected(
+        ResolveError{std::string("cannot start the DNS lookup: ") + error.what()});
   }
-  return std::nullopt;
+  return {};
 }
 
 Result resolve_host(const std::string& host,
@@ -102,17 +102,17 @@ Result resolve_host(const std::string& host,
     return *std::move(addresses);
   }
   const auto shared = std::make_shared<SharedResult>();
-  const auto error = start_resolving(host, service, std::move(resolver), [shared](Result result) {
+  const auto started = spawn_resolver(host, service, std::move(resolver), [shared](Result result) {
     const std::lock_guard lock(shared->mutex);
     shared->result = std::move(result);
     shared->ready.notify_all();
   });
-  if (error) {
-    return *error;
+  if (!started) {
+    return std::unexpected(started.error());
   }
   std::unique_lock lock(shared->mutex);
   if (!shared->ready.wait_for(lock, timeout, [&] { return shared->result.has_value(); })) {
-    return ResolveError{"DNS lookup timeout"};
+    return std::unexpected(ResolveError{"DNS lookup timeout"});
   }
   return *std::move(shared->result);
 }
@@ -167,7 +167,7 @@ void AsyncResolver::resolve(const std::string& host, std::uint16_t port, Callbac
   if (!is_new) {
     return;
   }
-  const auto error = start_resolving(host, service, resolver_, [lookup = lookup](Result result) {
+  const auto started = spawn_resolver(host, service, resolver_, [lookup = lookup](Result result) {
     const std::lock_guard lock(lookup->mutex);
     if (lookup->loop == nullptr) {
       return;
@@ -181,16 +181,11 @@ void AsyncResolver::resolve(const std::string& host, std::uint16_t port, Callbac
       }
     });
   });
-  if (error) {
+  if (!started) {
     const Callback notify = std::exchange(lookup->callback, nullptr);
     lookups_.erase({host, port});
-    notify(*error);
+    notify(std::unexpected(started.error()));
   }
-}
-
-void throw_exception_from_error(const ResolveError& error,
-                                const boost::source_location& /*location*/) {
-  throw std::runtime_error(error.message);
 }
 
 }  // namespace graftd::net

@@ -2,14 +2,12 @@
 
 #include "core/base/types.hpp"
 
-#include <boost/system/result.hpp>
-
 #include <cstdint>
+#include <expected>
 #include <functional>
 #include <map>
 #include <memory>
 #include <netdb.h>
-#include <optional>
 #include <string>
 #include <utility>
 
@@ -39,7 +37,7 @@ struct ResolveError {
 // Runs `lookup` on a detached thread, which may outlive the caller and even main(). The number of
 // such threads is limited. `lookup` returns the function that reports its result, which runs on the
 // same thread once that no longer counts. Returns an error if no thread can be started.
-std::optional<ResolveError> start_lookup_thread(std::function<std::function<void()>()> lookup);
+std::expected<void, ResolveError> spawn_lookup(std::function<std::function<void()>()> lookup);
 
 // Resolves `host` and `port` to TCP addresses, blocking for at most `timeout`. Returns an error if
 // the lookup fails or times out, or if too many lookups are in progress. An IP address is converted
@@ -48,11 +46,10 @@ std::optional<ResolveError> start_lookup_thread(std::function<std::function<void
 // getaddrinfo() cannot be interrupted, and blocks for ten seconds or more if the name server does
 // not respond, as happens for the name of a removed container. It therefore runs on a detached
 // thread, which finishes on its own after a timeout.
-boost::system::result<AddressList, ResolveError> resolve_host(
-    const std::string& host,
-    std::uint16_t port,
-    Duration timeout,
-    ResolveFunction resolver = ::getaddrinfo);
+std::expected<AddressList, ResolveError> resolve_host(const std::string& host,
+                                                      std::uint16_t port,
+                                                      Duration timeout,
+                                                      ResolveFunction resolver = ::getaddrinfo);
 
 // Resolves host names to TCP addresses without blocking an event loop, by running each lookup on a
 // detached thread. It serves one request at a time and has no timeout of its own. Use the object
@@ -60,7 +57,7 @@ boost::system::result<AddressList, ResolveError> resolve_host(
 class AsyncResolver {
  public:
   // The resolved addresses, or the reason why the lookup failed.
-  using Result = boost::system::result<AddressList, ResolveError>;
+  using Result = std::expected<AddressList, ResolveError>;
   // Receives the result of resolve() on the event loop's thread.
   using Callback = std::function<void(Result)>;
 
@@ -88,10 +85,5 @@ class AsyncResolver {
   ResolveFunction resolver_;
   std::map<std::pair<std::string, std::uint16_t>, std::shared_ptr<Lookup>> lookups_;
 };
-
-// Throws std::runtime_error with the message of `error`. Boost.System calls this hook when value()
-// is called on a result that holds a ResolveError.
-[[noreturn]] void throw_exception_from_error(const ResolveError& error,
-                                             const boost::source_location& where);
 
 }  // namespace graftd::net

@@ -36,8 +36,10 @@ struct ClientSocket::Impl {
 
   void connect(const HostPort& server, Deadline deadline) {
     const auto addresses = net::resolve_host(server.host, server.port, time_left(deadline));
-    const boost::system::result<int> connected =
-        net::connect_tcp(addresses.value().get(), deadline);
+    if (!addresses) {
+      throw std::runtime_error(addresses.error().message);
+    }
+    const auto connected = net::connect_tcp(addresses->get(), deadline);
     if (!connected) {
       throw std::system_error(connected.error().value(), std::generic_category(), "cannot connect");
     }

@@ -6,6 +6,7 @@
 
 #include <chrono>
 #include <deque>
+#include <expected>
 #include <thread>
 
 // Tests that every address of a name gets its turn. connect_tcp() runs a Connector.
@@ -38,10 +39,10 @@ class Name {
   }
 
   // Returns the port that has accepted the connection.
-  boost::system::result<std::uint16_t> connect(Clock::duration timeout) {
-    const boost::system::result<int> socket = connect_tcp(&list_.front(), Clock::now() + timeout);
+  std::expected<std::uint16_t, boost::system::error_code> connect(Clock::duration timeout) {
+    const auto socket = connect_tcp(&list_.front(), Clock::now() + timeout);
     if (!socket) {
-      return socket.error();
+      return std::unexpected(socket.error());
     }
     return tcp::socket(loop_, tcp::v4(), *socket).remote_endpoint().port();
   }

@@ -63,7 +63,7 @@ TEST_CASE("resolve_host times out when the DNS server hangs") {
   const auto start = std::chrono::steady_clock::now();
   const auto result = resolve_host("node0", 11000, 50ms, dns.resolver());
   const auto elapsed = std::chrono::steady_clock::now() - start;
-  REQUIRE(result.has_error());
+  REQUIRE_FALSE(result.has_value());
   CHECK(result.error().message == "DNS lookup timeout");
   CHECK(elapsed >= 50ms);
   CHECK(elapsed < 5s);
@@ -75,7 +75,7 @@ TEST_CASE("an unknown host name yields an error with the reason") {
     return EAI_NONAME;
   };
   const auto result = resolve_host("node0", 11000, 10s, unknown);
-  REQUIRE(result.has_error());
+  REQUIRE_FALSE(result.has_value());
   CHECK(result.error().message.starts_with("cannot resolve the host name ("));
 }
 
@@ -83,7 +83,7 @@ TEST_CASE("the number of hanging lookups is limited, and lookups work again once
   BlockedDns dns;
   const auto is_rejected = [&] {
     const auto result = resolve_host("node0", 11000, 0s, dns.resolver());
-    REQUIRE(result.has_error());
+    REQUIRE_FALSE(result.has_value());
     return result.error().message == "too many DNS lookups are in progress";
   };
   // The thread of an earlier test's lookup may not have ended yet, and counts until it has.
@@ -94,7 +94,7 @@ TEST_CASE("the number of hanging lookups is limited, and lookups work again once
   }
   CHECK(is_rejected());
   dns.release.set_value();
-  while (resolve_host("node0", 11000, 10s, dns.resolver()).has_error()) {
+  while (!resolve_host("node0", 11000, 10s, dns.resolver())) {
     REQUIRE(std::chrono::steady_clock::now() < deadline);
   }
 }
