@@ -93,72 +93,75 @@ void Acceptor::on_accept(tcp::socket socket) {
 }
 
 HelloResponse Acceptor::handle_hello(const Hello& hello) {
-  const std::optional<HandshakeError> rejection = validate(hello);
-  if (!rejection) {
+  const std::expected<void, HandshakeError> admitted = admit(hello);
+  if (admitted) {
     return handlers_.on_hello(hello);
   }
+  const HandshakeError& rejection = admitted.error();
   if (hello.cluster != identity_.cluster && hello.to == identity_.node) {
     handlers_.on_cluster_mismatch(hello);
   }
-  if (rejection->status != HelloStatus::unavailable) {
-    handlers_.on_rejected(hello.node, rejection->reason);
+  if (rejection.status != HelloStatus::unavailable) {
+    handlers_.on_rejected(hello.node, rejection.reason);
   }
-  return {.status = rejection->status,
-          .reason = rejection->reason,
+  return {.status = rejection.status,
+          .reason = rejection.reason,
           .cluster = identity_.cluster,
           .node = identity_.node,
           .storage_id = identity_.storage_id};
 }
 
-std::optional<HandshakeError> Acceptor::validate(const Hello& hello) const {
-  if (auto rejection = validate_hello(hello, identity_)) {
-    return rejection;
+std::expected<void, HandshakeError> Acceptor::admit(const Hello& hello) const {
+  if (auto verified = verify_hello(hello, identity_); !verified) {
+    return verified;
   }
   if (hello.max_version < configuration_.version) {
-    return HandshakeError{
+    return std::unexpected(HandshakeError{
         fmt::format("{} runs an older graftd than the rest of the cluster, whose log it cannot "
                     "apply; upgrade it",
-                    hello.node.text)};
+                    hello.node.text)});
   }
   InboundLink* old = find(hello.node);
   if (old != nullptr && hello.storage_id == old->hello().storage_id) {
-    return choose_process(*old, hello);
+    return admit_process(*old, hello);
   }
   const Member* member = configuration_.find(hello.node);
   if (old != nullptr && member != nullptr && is_replaced(hello.storage_id, *member) &&
       !is_replaced(old->hello().storage_id, *member)) {
-    return HandshakeError{fmt::format(
-        "the name {} belongs to a running member; give each server its own name", hello.node.text)};
+    return std::unexpected(HandshakeError{
+        fmt::format("the name {} belongs to a running member; give each server its own name",
+                    hello.node.text)});
   }
   if (old == nullptr && is_full_for(hello.node)) {
-    return HandshakeError{fmt::format("{} already has {} connections from non-members",
-                                      identity_.node.text,
-                                      limits_.non_member_links_max)};
+    return std::unexpected(
+        HandshakeError{fmt::format("{} already has {} connections from non-members",
+                                   identity_.node.text,
+                                   limits_.non_member_links_max)});
   }
-  return std::nullopt;
+  return {};
 }
 
 // If two processes have one storage ID, the process at the registered address is the member. While
 // no dial has identified that process, the connected process stays as long as it runs.
-std::optional<HandshakeError> Acceptor::choose_process(InboundLink& connected,
-                                                       const Hello& newcomer) const {
+std::expected<void, HandshakeError> Acceptor::admit_process(InboundLink& connected,
+                                                            const Hello& newcomer) const {
   const Incarnation dialed = handlers_.dialed_incarnation(newcomer.node);
   if (is_same_process(connected.hello(), newcomer) || newcomer.incarnation == dialed ||
       connected.is_silent()) {
-    return std::nullopt;
+    return {};
   }
   connected.on_hello_from_other_process();
   if (!connected.runs_beside_other_process()) {
-    return HandshakeError{
-        fmt::format("another process of {} is still connected", newcomer.node.text),
-        HelloStatus::unavailable};
+    return std::unexpected(
+        HandshakeError{fmt::format("another process of {} is still connected", newcomer.node.text),
+                       HelloStatus::unavailable});
   }
   handlers_.on_duplicate(newcomer.node);
-  return HandshakeError{
+  return std::unexpected(HandshakeError{
       fmt::format("two processes run as {} on copies of one data directory; stop the one that the "
                   "other members do not reach at its registered peer address",
                   newcomer.node.text),
-      connected.hello().incarnation == dialed ? HelloStatus::superseded : HelloStatus::rejected};
+      connected.hello().incarnation == dialed ? HelloStatus::superseded : HelloStatus::rejected});
 }
 
 bool Acceptor::is_full_for(const NodeId& peer) const {

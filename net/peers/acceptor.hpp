@@ -9,11 +9,11 @@
 #include <boost/asio/steady_timer.hpp>
 
 #include <cstdint>
+#include <expected>
 #include <functional>
 #include <list>
 #include <map>
 #include <memory>
-#include <optional>
 #include <string>
 
 namespace graftd::peers {
@@ -89,8 +89,9 @@ class Acceptor : public std::enable_shared_from_this<Acceptor> {
   void accept(Listener& listener);
   void on_accept(boost::asio::ip::tcp::socket socket);
   HelloResponse handle_hello(const Hello& hello);
-  std::optional<HandshakeError> validate(const Hello& hello) const;
-  std::optional<HandshakeError> choose_process(InboundLink& connected, const Hello& newcomer) const;
+  std::expected<void, HandshakeError> admit(const Hello& hello) const;
+  std::expected<void, HandshakeError> admit_process(InboundLink& connected,
+                                                    const Hello& newcomer) const;
   // Returns true if `peer` is not a member and the limit for links of non-members is reached.
   bool is_full_for(const NodeId& peer) const;
   void register_link(InboundLink& link);

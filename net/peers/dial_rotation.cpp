@@ -9,9 +9,9 @@ void DialRotation::on_success() {
   round_ = {};
 }
 
-std::optional<DialFailure> DialRotation::on_failure(DialError error,
-                                                    const std::string& reason,
-                                                    bool was_rejected) {
+std::expected<void, DialFailure> DialRotation::advance(DialError error,
+                                                       const std::string& reason,
+                                                       bool was_rejected) {
   if (!round_.reasons.empty()) {
     round_.reasons += "; ";
   }
@@ -22,9 +22,9 @@ std::optional<DialFailure> DialRotation::on_failure(DialError error,
   }
   ++failed_attempts_;
   if (failed_attempts_ % addresses_.size() != 0) {
-    return std::nullopt;
+    return {};
   }
-  return std::exchange(round_, {});
+  return std::unexpected(std::exchange(round_, {}));
 }
 
 }  // namespace graftd::peers

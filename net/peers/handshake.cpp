@@ -98,15 +98,15 @@ bool is_valid_id(std::string_view id) {
   });
 }
 
-std::optional<HandshakeError> validate_version(std::uint8_t max_version) {
+std::expected<void, HandshakeError> require_supported_version(std::uint8_t max_version) {
   if (max_version >= raft::wire_version_min) {
-    return std::nullopt;
+    return {};
   }
-  return HandshakeError{fmt::format(
+  return std::unexpected(HandshakeError{fmt::format(
       "the peer protocol versions {} and {} are incompatible, because one of the two members runs "
       "a graftd from before 0.1.0; upgrade all members to 0.1.0 before any runs a later version",
       std::to_string(max_version),
-      std::to_string(raft::wire_version))};
+      std::to_string(raft::wire_version))});
 }
 
 std::string replaced_storage_message(const NodeId& node) {
@@ -166,8 +166,9 @@ std::expected<Hello, HandshakeError> decode_hello(std::string_view bytes) {
   ByteReader reader(bytes.substr(magic.size()));
   Hello hello;
   hello.max_version = reader.byte();
-  if (const auto rejection = validate_version(hello.max_version); rejection && reader.ok()) {
-    return std::unexpected(*rejection);
+  if (const auto supported = require_supported_version(hello.max_version);
+      !supported && reader.ok()) {
+    return std::unexpected(supported.error());
   }
   hello.cluster.text = reader.text();
   hello.node.text = reader.text();
@@ -223,13 +224,14 @@ bool is_ack_from_replaced_member(const raft::MessageBody& body,
   return counted && member != nullptr && is_replaced(storage_id, *member);
 }
 
-std::optional<HandshakeError> validate_hello(const Hello& hello,
-                                             const raft::Identity& self_identity) {
+std::expected<void, HandshakeError> verify_hello(const Hello& hello,
+                                                 const raft::Identity& self_identity) {
   if (self_identity.cluster.text.empty()) {
-    return HandshakeError{self_identity.node.text + " is starting", HelloStatus::unavailable};
+    return std::unexpected(
+        HandshakeError{self_identity.node.text + " is starting", HelloStatus::unavailable});
   }
   if (hello.cluster != self_identity.cluster && hello.to == self_identity.node) {
-    return HandshakeError{fmt::format(
+    return std::unexpected(HandshakeError{fmt::format(
         "{} belongs to cluster {}, but {} to cluster {}; these are separate clusters: if one was "
         "restored or forced, stop the members of the other; if {} only reuses a member's address, "
         "give it another one; if it has lost its data, remove that member, move its data directory "
@@ -238,28 +240,28 @@ std::optional<HandshakeError> validate_hello(const Hello& hello,
         hello.cluster.text,
         self_identity.node.text,
         self_identity.cluster.text,
-        self_identity.node.text)};
+        self_identity.node.text)});
   }
   if (hello.cluster != self_identity.cluster) {
-    return HandshakeError{
+    return std::unexpected(HandshakeError{
         fmt::format("{} belongs to cluster {}, but {} to cluster {}; check the addresses",
                     hello.node.text,
                     hello.cluster.text,
                     self_identity.node.text,
-                    self_identity.cluster.text)};
+                    self_identity.cluster.text)});
   }
   if (hello.to != self_identity.node) {
-    return HandshakeError{fmt::format("{} expected {}, but found {} at its address",
-                                      hello.node.text,
-                                      hello.to.text,
-                                      self_identity.node.text),
-                          HelloStatus::unavailable};
+    return std::unexpected(HandshakeError{fmt::format("{} expected {}, but found {} at its address",
+                                                      hello.node.text,
+                                                      hello.to.text,
+                                                      self_identity.node.text),
+                                          HelloStatus::unavailable});
   }
   if (hello.node == self_identity.node) {
-    return HandshakeError{
-        fmt::format("two servers have the ID {}; give each its own name", self_identity.node.text)};
+    return std::unexpected(HandshakeError{fmt::format(
+        "two servers have the ID {}; give each its own name", self_identity.node.text)});
   }
-  return std::nullopt;
+  return {};
 }
 
 }  // namespace graftd::peers

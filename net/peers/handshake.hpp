@@ -77,7 +77,7 @@ constexpr std::size_t hello_bytes_max = 16384;
 bool is_valid_id(std::string_view id);
 
 // Returns an error if `max_version`, a peer's newest protocol version, is too old for this build.
-std::optional<HandshakeError> validate_version(std::uint8_t max_version);
+std::expected<void, HandshakeError> require_supported_version(std::uint8_t max_version);
 
 // Returns the first handshake frame that this server sends when it dials the member `to`. The
 // caller fills in Hello::your_last_incarnation.
@@ -103,7 +103,7 @@ std::expected<Hello, HandshakeError> decode_hello(std::string_view bytes);
 // prefix and the sender's newest protocol version. Later versions may only append fields.
 void encode_hello_response(const HelloResponse& response, std::string& out);
 // Decodes the frame payload `bytes` as a HelloResponse. Returns nullopt if it is malformed. Ignores
-// the extra fields of a newer version. The caller must call validate_version().
+// the extra fields of a newer version. The caller must call require_supported_version().
 std::optional<HelloResponse> decode_hello_response(std::string_view bytes);
 
 // Returns true if `storage_id`, the ID of a server's data directory, differs from the one with
@@ -128,11 +128,11 @@ bool is_ack_from_replaced_member(const raft::MessageBody& body,
 std::string replaced_storage_message(const NodeId& node);
 
 // Returns an error if `hello` comes from another cluster, is addressed to another node, or uses
-// this server's own node ID; otherwise returns nullopt. Both sides report the error's reason.
+// this server's own node ID. Both sides report the error's reason.
 //
 // The sender need not be in the configuration: a receiver that is joining has no configuration yet,
 // and one that lags has an old one.
-std::optional<HandshakeError> validate_hello(const Hello& hello,
-                                             const raft::Identity& self_identity);
+std::expected<void, HandshakeError> verify_hello(const Hello& hello,
+                                                 const raft::Identity& self_identity);
 
 }  // namespace graftd::peers

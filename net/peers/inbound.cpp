@@ -87,9 +87,9 @@ void InboundLink::on_frame(std::string_view payload) {
 }
 
 void InboundLink::on_query(const Query& query) {
-  if (const std::string error = stream_->verify_identity(query.sender); !error.empty()) {
-    handlers_.on_auth_failure(error);
-    return on_broken(error);
+  if (const auto verified = stream_->verify_identity(query.sender); !verified) {
+    handlers_.on_auth_failure(verified.error());
+    return on_broken(verified.error());
   }
   state_ = State::closing;
   is_query_ = true;
@@ -111,11 +111,10 @@ void InboundLink::on_hello(std::string_view payload) {
                     .storage_id = identity_.storage_id});
   }
   const Hello& hello = *decoded;
-  if (const std::string identity_error = stream_->verify_identity(hello.node);
-      !identity_error.empty()) {
-    handlers_.on_auth_failure(identity_error);
+  if (const auto verified = stream_->verify_identity(hello.node); !verified) {
+    handlers_.on_auth_failure(verified.error());
     return respond(
-        {.status = HelloStatus::rejected, .reason = identity_error, .node = identity_.node});
+        {.status = HelloStatus::rejected, .reason = verified.error(), .node = identity_.node});
   }
   const HelloResponse response = handlers_.on_hello(hello);
   if (!response.accepted()) {

@@ -270,16 +270,15 @@ void OutboundLink::on_hello_response(std::string_view payload) {
   }
   // Another member may have this address and may reject the Hello with its own certificate. Only
   // the expected peer may accept the Hello or declare this server superseded.
-  std::string identity_error = stream_->verify_identity(response->node);
-  if (identity_error.empty() &&
-      (response->accepted() || response->status == HelloStatus::superseded)) {
-    identity_error = stream_->verify_identity(peer_);
+  auto verified = stream_->verify_identity(response->node);
+  if (verified && (response->accepted() || response->status == HelloStatus::superseded)) {
+    verified = stream_->verify_identity(peer_);
   }
-  if (!identity_error.empty()) {
-    return fail(DialError::certificate, identity_error, /*rejected=*/true);
+  if (!verified) {
+    return fail(DialError::certificate, verified.error(), /*rejected=*/true);
   }
-  if (const auto rejection = validate_version(response->max_version)) {
-    return fail(DialError::other, rejection->reason, /*rejected=*/true);
+  if (const auto supported = require_supported_version(response->max_version); !supported) {
+    return fail(DialError::other, supported.error().reason, /*rejected=*/true);
   }
   if (!response->accepted()) {
     const std::uint64_t attempt = attempt_;
@@ -344,11 +343,11 @@ void OutboundLink::fail(DialError error, const std::string& reason, bool rejecte
   if (draining_) {
     return close_and_drop();
   }
-  const std::optional<DialFailure> failure = rotation_.on_failure(error, reason, rejected);
+  const auto advanced = rotation_.advance(error, reason, rejected);
   schedule_redial();
   drop_queue(DropReason::down);
-  if (failure) {
-    handlers_.on_failure(*failure);
+  if (!advanced) {
+    handlers_.on_failure(advanced.error());
   }
 }
 

@@ -123,12 +123,12 @@ void Stream::check_source(const tls::HandshakeResult& handshake,
       });
 }
 
-std::string Stream::verify_identity(const NodeId& claimed) const {
-  return !peer_identity_ || peer_identity_->name == claimed.text
-             ? ""
-             : fmt::format("the certificate of {} is not valid for node {}",
-                           peer_identity_->name,
-                           claimed.text);
+std::expected<void, std::string> Stream::verify_identity(const NodeId& claimed) const {
+  if (peer_identity_ && peer_identity_->name != claimed.text) {
+    return std::unexpected(fmt::format(
+        "the certificate of {} is not valid for node {}", peer_identity_->name, claimed.text));
+  }
+  return {};
 }
 
 void Stream::start(StreamHandlers handlers) {

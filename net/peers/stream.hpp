@@ -13,6 +13,7 @@
 #include <chrono>
 #include <cstddef>
 #include <deque>
+#include <expected>
 #include <functional>
 #include <memory>
 #include <string>
@@ -55,10 +56,10 @@ class Stream : public std::enable_shared_from_this<Stream> {
   // Returns the error of the read or write that broke the stream, if any.
   const boost::system::error_code& io_error() const { return io_error_; }
 
-  // Returns an error message if the peer's TLS certificate is not for the node `claimed`. Returns
-  // an empty string if it is, if the connection does not use TLS, or if the certificates are
-  // separate files, whose names are not node IDs.
-  std::string verify_identity(const NodeId& claimed) const;
+  // Returns an error message if the peer's TLS certificate is not for the node `claimed`. Succeeds
+  // if the connection does not use TLS, or if the certificates are separate files, whose names are
+  // not node IDs.
+  std::expected<void, std::string> verify_identity(const NodeId& claimed) const;
 
   // Starts reading frames and passing them to `handlers`. Payloads are limited to hello_bytes_max
   // until set_payload_bytes_max() is called.

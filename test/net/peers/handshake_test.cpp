@@ -26,8 +26,8 @@ Configuration two_members() {
 // Returns the reason for which node0 rejects a hello from `from` that is addressed to `to`, or
 // "accepted".
 std::string hello_result(const raft::Identity& from, const NodeId& to) {
-  const std::optional<HandshakeError> error = validate_hello(make_hello(from, to), node0);
-  return error ? error->reason : "accepted";
+  const auto verified = verify_hello(make_hello(from, to), node0);
+  return verified ? "accepted" : verified.error().reason;
 }
 
 }  // namespace
