@@ -102,11 +102,10 @@ std::expected<void, HandshakeError> require_supported_version(std::uint8_t max_v
   if (max_version >= raft::wire_version_min) {
     return {};
   }
-  return std::unexpected(HandshakeError{fmt::format(
-      "the peer protocol versions {} and {} are incompatible, because one of the two members runs "
-      "a graftd from before 0.1.0; upgrade all members to 0.1.0 before any runs a later version",
-      std::to_string(max_version),
-      std::to_string(raft::wire_version))});
+  return std::unexpected(HandshakeError{
+      fmt::format("the peer protocol versions {} and {} are incompatible; upgrade the older graftd",
+                  max_version,
+                  raft::wire_version)});
 }
 
 std::string replaced_storage_message(const NodeId& node) {
