@@ -65,21 +65,21 @@ std::optional<Query> decode_query(std::string_view payload) {
   return is_valid ? std::optional(std::move(query)) : std::nullopt;
 }
 
-QueryResult send_query(const HostPort& address,
-                       const std::shared_ptr<tls::Certificates>& certificates,
-                       const Query& query,
-                       Duration timeout) {
+std::expected<std::string, QueryError> send_query(
+    const HostPort& address,
+    const std::shared_ptr<tls::Certificates>& certificates,
+    const Query& query,
+    Duration timeout) {
   const auto deadline = std::chrono::steady_clock::now() + timeout;
-  QueryResult result;
+  bool connected = false;
   try {
     tls::ClientSocket socket(address, certificates, "http/1.1", deadline);
-    result.connected = true;
+    connected = true;
     socket.send(encode_query_frame(query));
-    result.body = receive_query_response(socket, deadline);
+    return receive_query_response(socket, deadline);
   } catch (const std::runtime_error& error) {
-    result.error = error.what();
+    return std::unexpected(QueryError{error.what(), connected});
   }
-  return result;
 }
 
 }  // namespace graftd::peers

@@ -3,6 +3,7 @@
 #include "core/base/types.hpp"
 #include "core/text/host_port.hpp"
 
+#include <expected>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -31,22 +32,22 @@ using QueryResponder = std::function<void(std::string_view body)>;
 // Receives a query from an authenticated sender.
 using QueryHandler = std::function<void(const Query&, const QueryResponder&)>;
 
-// The outcome of send_query().
-struct QueryResult {
-  std::optional<std::string> body{};  // The response, if there was one.
-  std::string error{};                // Why there was none.
-  bool connected = false;             // Some server accepted the connection.
+// Why send_query() has received no response.
+struct QueryError {
+  std::string message;
+  bool connected = false;  // Some server accepted the connection.
 };
 
 // Decodes the untrusted payload of a frame. Returns nullopt if it is not a query in a supported
 // version of the peer protocol.
 std::optional<Query> decode_query(std::string_view payload);
 
-// Sends `query` to the peer port at `address` and blocks for at most `timeout`. `certificates` is
-// null without TLS. Thread-safe.
-QueryResult send_query(const HostPort& address,
-                       const std::shared_ptr<tls::Certificates>& certificates,
-                       const Query& query,
-                       Duration timeout);
+// Sends `query` to the peer port at `address` and returns the body of the response. Blocks for at
+// most `timeout`. `certificates` is null without TLS. Thread-safe.
+std::expected<std::string, QueryError> send_query(
+    const HostPort& address,
+    const std::shared_ptr<tls::Certificates>& certificates,
+    const Query& query,
+    Duration timeout);
 
 }  // namespace graftd::peers
