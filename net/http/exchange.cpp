@@ -75,14 +75,14 @@ bool Exchange::charge_body(const Request& request,
 
 // A priority request proceeds even if the budget refuses it. Such requests are small, and their
 // memory is charged regardless.
-std::optional<net::Resource> Exchange::charge_request(const Request& request,
-                                                      const ServerOptions& options) {
+std::expected<void, net::Resource> Exchange::try_charge_request(const Request& request,
+                                                                const ServerOptions& options) {
   const std::size_t body_bytes = request.body.size();
   // A lone request finds its lane empty, so a request of any size can run.
   const bool may_wait = body_bytes > net::small_request_bytes_max &&
                         request.account->budget().stats().used.request_bytes >= body_bytes;
   if (may_wait && !charge_body(request, net::waiting_request_copies * body_bytes, options)) {
-    return net::Resource::memory;
+    return std::unexpected(net::Resource::memory);
   }
   request_ = request.account->try_charge(net::Resource::requests);
   if (request_ && body_bytes > 0) {
@@ -90,9 +90,9 @@ std::optional<net::Resource> Exchange::charge_request(const Request& request,
   }
   const bool is_refused = !request_ || (body_bytes > 0 && !request_bytes_);
   if (!is_refused || has_priority(request, options)) {
-    return std::nullopt;
+    return {};
   }
-  return request_ ? net::Resource::request_bytes : net::Resource::requests;
+  return std::unexpected(request_ ? net::Resource::request_bytes : net::Resource::requests);
 }
 
 void Exchange::respond(Response response) {

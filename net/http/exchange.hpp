@@ -7,8 +7,8 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <expected>
 #include <memory>
-#include <optional>
 #include <utility>
 
 // The steps of serving a request that are the same for HTTP/1.x (Session) and HTTP/2
@@ -52,8 +52,10 @@ class Exchange {
   void charge_header(const Request& request, std::size_t header_bytes);
   // Charges `growth` more bytes of the body of `request`. Returns false if the budget refuses.
   bool charge_body(const Request& request, std::size_t growth, const ServerOptions& options);
-  // Counts the complete `request` as in flight. Returns the scarce resource if the budget refuses.
-  std::optional<net::Resource> charge_request(const Request& request, const ServerOptions& options);
+  // Counts the complete `request` as in flight. If the budget refuses, the error is the scarce
+  // resource.
+  std::expected<void, net::Resource> try_charge_request(const Request& request,
+                                                        const ServerOptions& options);
 
   // Keeps `token` until the request is answered.
   void hold(std::shared_ptr<void> token) { token_ = std::move(token); }

@@ -29,7 +29,7 @@ using beast::http::field;
 std::string lower_case(beast::string_view text) { return to_lower({text.data(), text.size()}); }
 
 // Builds a RequestHeader from the callbacks of Beast's parser, which checks the grammar. Also
-// records the facts that validate_request() needs.
+// records the facts that verify_request() needs.
 class HeaderParser final : public beast::http::basic_parser<true> {
  public:
   HeaderParser() {
@@ -107,8 +107,8 @@ class HeaderParser final : public beast::http::basic_parser<true> {
   void on_finish_impl(beast::error_code& /*ec*/) override {}
 };
 
-// The error response for a request that fails a check, or nullopt if the request passes.
-using Rejection = std::optional<Response>;
+// The result of a check. The error is the response that rejects the request.
+using Verdict = std::expected<void, Response>;
 
 std::string format_byte_count(std::size_t bytes) { return fmt::format("{} bytes", bytes); }
 
@@ -119,74 +119,79 @@ Response syntax_error_response(std::string_view bytes, beast::error_code ec) {
   return bad_request("the request is not valid HTTP: " + ec.message());
 }
 
-Rejection check_method(const Request& request) {
+Verdict validate_method(const Request& request) {
   static constexpr std::array<std::string_view, 7> known = {
       "GET", "HEAD", "POST", "PUT", "DELETE", "PATCH", "OPTIONS"};
   if (std::find(known.begin(), known.end(), request.method) != known.end()) {
-    return std::nullopt;
+    return {};
   }
-  return json_error(501,
-                    "not_implemented",
-                    fmt::format("unknown method \"{}\"; methods are uppercase", request.method));
+  return std::unexpected(
+      json_error(501,
+                 "not_implemented",
+                 fmt::format("unknown method \"{}\"; methods are uppercase", request.method)));
 }
 
 // Validates the target and sets the path and query. The authority of an absolute-form target must
 // match the Host header, because a mismatch can smuggle a request past a proxy.
-Rejection parse_target(Request& request) {
+Verdict accept_target(Request& request) {
   if (!is_printable_ascii(request.target) || request.target.contains('#')) {
-    return bad_request("the request target contains a byte that must be percent-encoded");
+    return std::unexpected(
+        bad_request("the request target contains a byte that must be percent-encoded"));
   }
   if (std::optional<SplitTarget> absolute = split_absolute_target(request.target)) {
     const std::string* host = request.header("host");
     if (host == nullptr || !equal_ignoring_case(absolute->authority, *host)) {
-      return bad_request("the host in the request target does not match the Host header");
+      return std::unexpected(
+          bad_request("the host in the request target does not match the Host header"));
     }
     request.target = absolute->path_and_query;
   }
   const bool asterisk = request.target == "*" && request.method == "OPTIONS";
   if (!request.target.starts_with('/') && !asterisk) {
-    return bad_request("the target must begin with '/'");
+    return std::unexpected(bad_request("the target must begin with '/'"));
   }
   const std::size_t query_pos = std::min(request.target.find('?'), request.target.size());
   request.path = request.target.substr(0, query_pos);
   request.query = request.target.substr(std::min(query_pos + 1, request.target.size()));
   if (!is_valid_percent_encoding(request.target)) {
-    return bad_request("a '%' in the target must be followed by two hex digits");
+    return std::unexpected(bad_request("a '%' in the target must be followed by two hex digits"));
   }
-  return std::nullopt;
+  return {};
 }
 
 // Requires exactly one valid Host header. HTTP/1.0, which some load balancers use for health
 // checks, may omit it.
-Rejection check_host(const HeaderParser& parser) {
+Verdict validate_host(const HeaderParser& parser) {
   if (parser.host_count == 0 && parser.header.http10) {
-    return std::nullopt;
+    return {};
   }
   if (parser.host_count != 1) {
-    return bad_request(
-        fmt::format("a request needs exactly one Host header, this one has {}", parser.host_count));
+    return std::unexpected(bad_request(fmt::format(
+        "a request needs exactly one Host header, this one has {}", parser.host_count)));
   }
   if (!is_valid_host(*parser.header.request.header("host"))) {
-    return bad_request("the Host header is not a host name or address with an optional port");
+    return std::unexpected(
+        bad_request("the Host header is not a host name or address with an optional port"));
   }
-  return std::nullopt;
+  return {};
 }
 
-Rejection parse_transfer_encoding(HeaderParser& parser) {
+Verdict accept_transfer_encoding(HeaderParser& parser) {
   if (!parser.transfer_encoding) {
-    return std::nullopt;
+    return {};
   }
   if (parser.header.http10) {
-    return bad_request("HTTP/1.0 does not support Transfer-Encoding");
+    return std::unexpected(bad_request("HTTP/1.0 does not support Transfer-Encoding"));
   }
   if (parser.header.request.header("content-length") != nullptr) {
-    return bad_request("Transfer-Encoding and Content-Length are mutually exclusive");
+    return std::unexpected(
+        bad_request("Transfer-Encoding and Content-Length are mutually exclusive"));
   }
   if (*parser.transfer_encoding != "chunked") {
-    return bad_request("only a single Transfer-Encoding: chunked is supported");
+    return std::unexpected(bad_request("only a single Transfer-Encoding: chunked is supported"));
   }
   parser.header.chunked = true;
-  return std::nullopt;
+  return {};
 }
 
 std::size_t body_bytes_max(const Request& request, const ServerOptions& options) {
@@ -196,85 +201,87 @@ std::size_t body_bytes_max(const Request& request, const ServerOptions& options)
   return options.body_bytes_max;
 }
 
-Rejection check_body(HeaderParser& parser, const ServerOptions& options) {
+Verdict validate_body(HeaderParser& parser, const ServerOptions& options) {
   const Request& request = parser.header.request;
   const bool expects_body =
       request.method == "POST" || request.method == "PUT" || request.method == "PATCH";
   if (!expects_body && !parser.header.chunked && parser.header.body_bytes == 0) {
-    return std::nullopt;
+    return {};
   }
   const std::size_t limit = body_bytes_max(request, options);
   parser.header.body_bytes_max = limit;
   // A POST without a length has an empty body. A PUT would replace a value with one, so it fails.
   if (expects_body && request.method != "POST" && limit > 0 && !parser.header.chunked &&
       request.header("content-length") == nullptr) {
-    return json_error(
+    return std::unexpected(json_error(
         411,
         "length_required",
-        request.method + " requires Content-Length (0 if there is no body) or chunked encoding");
+        request.method + " requires Content-Length (0 if there is no body) or chunked encoding"));
   }
   if (parser.header.body_bytes > limit) {
-    return json_error(
+    return std::unexpected(json_error(
         413,
         "too_large",
         fmt::format("the body has {}, the limit is {}{}",
                     format_byte_count(parser.header.body_bytes),
                     format_byte_count(limit),
-                    limit == 0 ? "; send no body" : body_limit_advice(request, options)));
+                    limit == 0 ? "; send no body" : body_limit_advice(request, options))));
   }
-  return std::nullopt;
+  return {};
 }
 
-Rejection parse_expect(HeaderParser& parser) {
+Verdict accept_expect(HeaderParser& parser) {
   if (parser.expect_count == 0 || parser.header.http10) {
-    return std::nullopt;
+    return {};
   }
   if (parser.expect_count > 1 ||
       !equal_ignoring_case(*parser.header.request.header("expect"), "100-continue")) {
-    return json_error(417, "expectation_failed", "only Expect: 100-continue is supported");
+    return std::unexpected(
+        json_error(417, "expectation_failed", "only Expect: 100-continue is supported"));
   }
   parser.header.expects_continue = parser.header.body_bytes > 0 || parser.header.chunked;
-  return std::nullopt;
+  return {};
 }
 
-Rejection check_sizes(const Request& request, const ServerOptions& options) {
+Verdict validate_sizes(const Request& request, const ServerOptions& options) {
   if (request.target.size() > options.target_bytes_max) {
-    return json_error(414,
-                      "uri_too_long",
-                      "the target is longer than " + format_byte_count(options.target_bytes_max));
+    return std::unexpected(
+        json_error(414,
+                   "uri_too_long",
+                   "the target is longer than " + format_byte_count(options.target_bytes_max)));
   }
   if (request.headers.size() > options.headers_max) {
-    return json_error(
-        431, "headers_too_large", fmt::format("more than {} header fields", options.headers_max));
+    return std::unexpected(json_error(
+        431, "headers_too_large", fmt::format("more than {} header fields", options.headers_max)));
   }
-  return std::nullopt;
+  return {};
 }
 
-Rejection validate_request(HeaderParser& parser, const ServerOptions& options) {
-  if (Rejection rejection = check_sizes(parser.header.request, options)) {
-    return rejection;
+Verdict verify_request(HeaderParser& parser, const ServerOptions& options) {
+  if (Verdict passed = validate_sizes(parser.header.request, options); !passed) {
+    return passed;
   }
-  if (Rejection rejection = check_method(parser.header.request)) {
-    return rejection;
+  if (Verdict passed = validate_method(parser.header.request); !passed) {
+    return passed;
   }
-  if (Rejection rejection = check_host(parser)) {
-    return rejection;
+  if (Verdict passed = validate_host(parser); !passed) {
+    return passed;
   }
-  if (Rejection rejection = parse_target(parser.header.request)) {
-    return rejection;
+  if (Verdict passed = accept_target(parser.header.request); !passed) {
+    return passed;
   }
   if (parser.has_browser_header || !options.origin_check.ui_path_prefix.empty()) {
-    if (Rejection rejection = check_origin(parser.header.request, options.origin_check)) {
-      return rejection;
+    if (Verdict passed = validate_origin(parser.header.request, options.origin_check); !passed) {
+      return passed;
     }
   }
-  if (Rejection rejection = parse_transfer_encoding(parser)) {
-    return rejection;
+  if (Verdict passed = accept_transfer_encoding(parser); !passed) {
+    return passed;
   }
-  if (Rejection rejection = check_body(parser, options)) {
-    return rejection;
+  if (Verdict passed = validate_body(parser, options); !passed) {
+    return passed;
   }
-  return parse_expect(parser);
+  return accept_expect(parser);
 }
 
 bool wants_websocket(const HeaderParser& parser) {
@@ -336,24 +343,24 @@ std::string body_limit_advice(const Request& request, const ServerOptions& optio
   return is_fixed ? "" : "; " + options.body_size_advice;
 }
 
-std::variant<RequestHeader, Response> parse_request_header(std::string_view bytes,
-                                                           const ServerOptions& options) {
+std::expected<RequestHeader, Response> parse_request_header(std::string_view bytes,
+                                                            const ServerOptions& options) {
   if (has_forbidden_byte(bytes)) {
-    return bad_request("the header has a control character");
+    return std::unexpected(bad_request("the header has a control character"));
   }
   if (has_folded_line(bytes)) {
-    return bad_request("folded header lines are not allowed");
+    return std::unexpected(bad_request("folded header lines are not allowed"));
   }
   HeaderParser parser;
   beast::error_code ec;
   parser.put(boost::asio::const_buffer(bytes.data(), bytes.size()), ec);
   if (ec) {
-    return syntax_error_response(bytes, ec);
+    return std::unexpected(syntax_error_response(bytes, ec));
   }
   parser.header.body_bytes = parser.content_length().value_or(0);
   parser.header.keep_alive = parser.keep_alive();
-  if (Rejection rejection = validate_request(parser, options)) {
-    return *std::move(rejection);
+  if (Verdict passed = verify_request(parser, options); !passed) {
+    return std::unexpected(std::move(passed).error());
   }
   parser.header.wants_websocket = wants_websocket(parser);
   return std::move(parser.header);

@@ -5,9 +5,9 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <expected>
 #include <string>
 #include <string_view>
-#include <variant>
 
 // Parses and validates HTTP/1.x request headers and serializes response headers, for Server.
 
@@ -59,8 +59,8 @@ class HeaderScanner {
 // does not enforce and against the limits and origin check in `options`. Returns the header, or the
 // error response to send. After an error the caller must close the connection, because the start of
 // the next request is unknown.
-std::variant<RequestHeader, Response> parse_request_header(std::string_view bytes,
-                                                           const ServerOptions& options);
+std::expected<RequestHeader, Response> parse_request_header(std::string_view bytes,
+                                                            const ServerOptions& options);
 
 // Returns the end of the error message for a request whose body is too large: the flag that raises
 // the limit, or an empty string if there is none.

@@ -62,17 +62,17 @@ void Http2Header::clear() {
   is_truncated_ = false;
 }
 
-std::variant<RequestHeader, Response> Http2Header::parse(bool has_body,
-                                                         const ServerOptions& options) const {
+std::expected<RequestHeader, Response> Http2Header::parse(bool has_body,
+                                                          const ServerOptions& options) const {
   if (is_truncated_ || size() > options.header_bytes_max) {
-    return path_.empty() || path_.size() > options.target_bytes_max
-               ? json_error(414, "uri_too_long", "the target is too long")
-               : json_error(431, "headers_too_large", "the header is too long");
+    return std::unexpected(path_.empty() || path_.size() > options.target_bytes_max
+                               ? json_error(414, "uri_too_long", "the target is too long")
+                               : json_error(431, "headers_too_large", "the header is too long"));
   }
   if (is_malformed_ || method_.empty() || scheme_.empty() || path_.empty()) {
-    return bad_request(
+    return std::unexpected(bad_request(
         "the request is not valid HTTP/2: a header field is missing, repeated or forbidden, or has "
-        "an invalid character");
+        "an invalid character"));
   }
   std::string text = fmt::format("{} {} HTTP/1.1\r\n{}", method_, path_, lines_);
   if (!authority_.empty()) {

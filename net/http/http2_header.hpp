@@ -5,9 +5,9 @@
 #include "net/http/server.hpp"
 
 #include <cstddef>
+#include <expected>
 #include <string>
 #include <string_view>
-#include <variant>
 
 namespace graftd::http {
 
@@ -26,7 +26,7 @@ class Http2Header {
 
   // Returns the validated header, or the error response. `has_body` is false if the header ended
   // the stream. A body without a Content-Length is reported as RequestHeader::chunked.
-  std::variant<RequestHeader, Response> parse(bool has_body, const ServerOptions& options) const;
+  std::expected<RequestHeader, Response> parse(bool has_body, const ServerOptions& options) const;
 
   bool is_head_request() const { return method_ == "HEAD"; }
 

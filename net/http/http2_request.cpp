@@ -5,9 +5,9 @@
 
 #include <algorithm>
 #include <chrono>
+#include <expected>
 #include <optional>
 #include <tuple>
-#include <variant>
 
 namespace graftd::http {
 
@@ -19,15 +19,15 @@ void Http2Request::start(const Http2Header& header,
                          std::shared_ptr<const net::PeerIdentity> peer_identity) {
   const ServerOptions& options = server_->options;
   is_head_request_ = header.is_head_request();
-  std::variant<RequestHeader, Response> parsed = header.parse(has_body, options);
-  if (Response* rejection = std::get_if<Response>(&parsed)) {
-    const std::optional<std::string> reason = origin_rejection_reason(*rejection);
+  std::expected<RequestHeader, Response> parsed = header.parse(has_body, options);
+  if (!parsed) {
+    const std::optional<std::string> reason = origin_rejection_reason(parsed.error());
     if (reason && options.on_rejected) {
       options.on_rejected({remote, "a request", *reason});
     }
-    return send(std::move(*rejection));
+    return send(std::move(parsed).error());
   }
-  header_ = std::get<RequestHeader>(std::move(parsed));
+  header_ = *std::move(parsed);
   Request& request = header_.request;
   request.remote = remote;
   request.started_at = started_at_;
@@ -100,8 +100,9 @@ bool Http2Request::reserve_body(std::size_t size) {
 }
 
 void Http2Request::dispatch(std::shared_ptr<void> token) {
-  if (const auto scarce = exchange_->charge_request(header_.request, server_->options)) {
-    return send(refuse(*server_, *account_, *scarce));
+  if (const auto charged = exchange_->try_charge_request(header_.request, server_->options);
+      !charged) {
+    return send(refuse(*server_, *account_, charged.error()));
   }
   enter(Phase::handling);
   exchange_->hold(std::move(token));

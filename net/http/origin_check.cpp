@@ -99,22 +99,23 @@ bool is_browser_header(std::string_view header) {
   return header == "origin" || header == "accept-language" || header.starts_with("sec-fetch-");
 }
 
-std::optional<Response> check_origin(const Request& request, const OriginCheckOptions& options) {
+std::expected<void, Response> validate_origin(const Request& request,
+                                              const OriginCheckOptions& options) {
   if (is_cross_origin(request, options.hosts)) {
-    return cross_origin_error(request.header("origin"), options.hosts_flag);
+    return std::unexpected(cross_origin_error(request.header("origin"), options.hosts_flag));
   }
   const std::string* host = request.header("host");
   if (host == nullptr) {
     // Browsers always send Host, so this cannot be DNS rebinding.
-    return std::nullopt;
+    return {};
   }
   const std::string_view name = strip_port(*host);
   const bool is_ui_path =
       !options.ui_path_prefix.empty() && request.path.starts_with(options.ui_path_prefix);
   if (may_be_rebound(name, options.hosts) && (is_ui_path || is_from_browser(request))) {
-    return misdirected_error(name, options.hosts_flag);
+    return std::unexpected(misdirected_error(name, options.hosts_flag));
   }
-  return std::nullopt;
+  return {};
 }
 
 std::optional<std::string> origin_rejection_reason(const Response& rejection) {

@@ -2,6 +2,7 @@
 
 #include "net/http/message.hpp"
 
+#include <expected>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -9,8 +10,8 @@
 
 namespace graftd::http {
 
-// Configures check_origin(), which protects a server from cross-site request forgery (CSRF) and DNS
-// rebinding.
+// Configures validate_origin(), which protects a server from cross-site request forgery (CSRF) and
+// DNS rebinding.
 //
 // A browser lets any website send requests to the local machine and its network, so a browser
 // request is accepted only if it comes from one of the server's own pages. Other clients may
@@ -21,7 +22,7 @@ namespace graftd::http {
 // by IP address, by a name without a dot ("localhost" or a container name), or by a name in
 // `hosts`.
 
-// The host names and paths that check_origin() uses to block two attacks by websites that a user
+// The host names and paths that validate_origin() uses to block two attacks by websites that a user
 // has open in a browser.
 //
 // Cross-site request forgery (CSRF): another site's page sends a request to this server. Such
@@ -43,16 +44,17 @@ struct OriginCheckOptions {
 };
 
 // Returns true if the lowercase header name `header` indicates a browser: Origin, Accept-Language
-// or Sec-Fetch-*. A request without such headers passes check_origin(), unless its path is under
+// or Sec-Fetch-*. A request without such headers passes validate_origin(), unless its path is under
 // OriginCheckOptions::ui_path_prefix.
 bool is_browser_header(std::string_view header);
 
-// Checks `request` for CSRF and DNS rebinding. Returns nullopt if the request is allowed, a 403
-// response if it comes from another site's page, or a 421 response if its Host is not one of the
-// server's names. Requires: the path is set, and the Host header is valid or absent.
-std::optional<Response> check_origin(const Request& request, const OriginCheckOptions& options);
+// Checks `request` for CSRF and DNS rebinding. The error is a 403 response if the request comes
+// from another site's page, or a 421 response if its Host is not one of the server's names.
+// Requires: the path is set, and the Host header is valid or absent.
+std::expected<void, Response> validate_origin(const Request& request,
+                                              const OriginCheckOptions& options);
 // Returns the text for the audit log if `rejection`, an error response of parse_request_header(),
-// came from the CSRF and DNS rebinding check (check_origin()). Returns nullopt for other errors.
+// came from the CSRF and DNS rebinding check (validate_origin()). Returns nullopt for other errors.
 // The text contains nothing supplied by the client.
 std::optional<std::string> origin_rejection_reason(const Response& rejection);
 

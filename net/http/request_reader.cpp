@@ -40,33 +40,33 @@ RequestReader::HeaderResult RequestReader::read_header(bool allows_http2) {
   const std::string_view bytes = buffered();
   const HeaderScanner::Status status = header_scanner_.scan(bytes);
   if (status == HeaderScanner::Status::malformed) {
-    return json_error(
+    return std::unexpected(json_error(
         400,
         "bad_request",
-        "invalid HTTP request: it must begin with a method, and lines must end with CRLF");
+        "invalid HTTP request: it must begin with a method, and lines must end with CRLF"));
   }
   if (status == HeaderScanner::Status::incomplete) {
     if (bytes.size() < buffer_.max_size()) {
       return Incomplete{};
     }
-    return header_scanner_.has_request_line()
-               ? json_error(431, "headers_too_large", "the header is too long")
-               : json_error(414, "uri_too_long", "the request line is too long");
+    return std::unexpected(header_scanner_.has_request_line()
+                               ? json_error(431, "headers_too_large", "the header is too long")
+                               : json_error(414, "uri_too_long", "the request line is too long"));
   }
   if (allows_http2 && bytes.starts_with(http2_line)) {
     return Http2Preface{};
   }
   is_head_request_ = bytes.starts_with("HEAD ");
   const std::size_t header_bytes = header_scanner_.size();
-  std::variant<RequestHeader, Response> parsed =
+  std::expected<RequestHeader, Response> parsed =
       parse_request_header(bytes.substr(0, header_bytes), options_);
   buffer_.consume(header_bytes);
   header_scanner_.reset();
   blank_line_skipped_ = false;
-  if (Response* rejection = std::get_if<Response>(&parsed)) {
-    return std::move(*rejection);
+  if (!parsed) {
+    return std::unexpected(std::move(parsed).error());
   }
-  return Header{std::get<RequestHeader>(std::move(parsed)), header_bytes};
+  return Header{*std::move(parsed), header_bytes};
 }
 
 bool RequestReader::skip_body(const RequestHeader& header) {

@@ -8,6 +8,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <expected>
 #include <string_view>
 #include <variant>
 
@@ -26,8 +27,8 @@ class RequestReader {
     std::size_t bytes = 0;  // Its size before it was parsed.
   };
 
-  // A Response rejects the request.
-  using HeaderResult = std::variant<Incomplete, Http2Preface, Header, Response>;
+  // The error is the response that rejects the request.
+  using HeaderResult = std::expected<std::variant<Incomplete, Http2Preface, Header>, Response>;
 
   enum class BodyStatus : std::uint8_t {
     incomplete,

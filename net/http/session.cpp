@@ -146,14 +146,14 @@ void Session::serve() {
     timeouts_.begin_header(state_->loop_clock.iteration_start());
   }
   RequestReader::HeaderResult result = reader_.read_header(allows_http2_);
-  if (auto* parsed = std::get_if<RequestReader::Header>(&result)) {
-    on_header(std::move(parsed->header), parsed->bytes);
-  } else if (auto* rejection = std::get_if<Response>(&result)) {
-    if (const std::optional<std::string> reason = origin_rejection_reason(*rejection)) {
+  if (!result) {
+    if (const std::optional<std::string> reason = origin_rejection_reason(result.error())) {
       report_rejection("a request", *reason);
     }
-    reject(std::move(*rejection));
-  } else if (std::holds_alternative<RequestReader::Http2Preface>(result)) {
+    reject(std::move(result).error());
+  } else if (auto* parsed = std::get_if<RequestReader::Header>(&*result)) {
+    on_header(std::move(parsed->header), parsed->bytes);
+  } else if (std::holds_alternative<RequestReader::Http2Preface>(*result)) {
     if (is_over_limit_ || !account_->admit_again()) {
       reject_connection();
     } else {
@@ -280,9 +280,10 @@ void Session::dispatch() {
   if (account_->is_evicted()) {
     return close();
   }
-  if (const auto scarce = exchange_->charge_request(header_.request, state_->options)) {
+  if (const auto charged = exchange_->try_charge_request(header_.request, state_->options);
+      !charged) {
     drop_request();
-    return send(busy_response(*scarce));
+    return send(busy_response(charged.error()));
   }
   set_phase(Phase::handling);
   account_->set_idle(/*is_idle=*/false);

@@ -15,23 +15,23 @@ namespace {
 
 const OriginCheckOptions options = {.hosts = {"own.example"}, .ui_path_prefix = "/api/"};
 
-// Returns the status with which check_origin() rejects the request, or 200 on success.
+// Returns the status with which validate_origin() rejects the request, or 200 on success.
 unsigned origin_status(const std::string& method, const std::string& path, Headers headers) {
   Request request;
   request.method = method;
   request.path = path;
   request.headers = std::move(headers);
-  const std::optional<Response> rejection = check_origin(request, options);
-  return rejection ? rejection->status : 200;
+  const auto allowed = validate_origin(request, options);
+  return allowed ? 200 : allowed.error().status;
 }
 
 std::string rejection_body(Headers headers) {
   Request request;
   request.path = "/";
   request.headers = std::move(headers);
-  const std::optional<Response> rejection = check_origin(request, options);
-  REQUIRE(rejection);
-  return rejection->body;
+  const auto allowed = validate_origin(request, options);
+  REQUIRE_FALSE(allowed);
+  return allowed.error().body;
 }
 
 struct OriginRow {
