@@ -3,7 +3,7 @@
 #include "net/http/message.hpp"
 
 #include <cstdint>
-#include <optional>
+#include <expected>
 #include <string>
 
 // Finds the conditions of a request (RFC 9110 §13.1) that its route would not evaluate. A write
@@ -18,8 +18,8 @@ enum class Conditions : std::uint8_t {
   entity_tag,  // One If-Match or If-None-Match field.
 };
 
-// Returns the message for a 400 response if `request` has a condition beyond `evaluated`. Returns
-// nullopt if it has none, and for GET and HEAD, which change nothing.
-std::optional<std::string> find_unsupported_condition(const Request& request, Conditions evaluated);
+// Fails with the message for a 400 response if `request` has a condition beyond `evaluated`. GET
+// and HEAD, which change nothing, always pass.
+std::expected<void, std::string> validate_conditions(const Request& request, Conditions evaluated);
 
 }  // namespace graftd::http
