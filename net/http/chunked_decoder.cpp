@@ -1,6 +1,6 @@
 #include "net/http/chunked_decoder.hpp"
 
-#include "net/http/syntax.hpp"
+#include "core/text/number.hpp"
 
 #include <algorithm>
 
@@ -65,12 +65,12 @@ ChunkedDecoder::Status ChunkedDecoder::consume_size_line(char c) {
     state_ = c == '\r' ? State::size_lf : State::extension;
     return skip(c);
   }
-  if (const int digit = hex_value(c); digit >= 0) {
+  if (const auto digit = parse_number<unsigned>({&c, 1}, 16)) {
     state_ = State::size;
     if (chunk_remaining_ > body_bytes_max_) {
       return Status::too_large;
     }
-    chunk_remaining_ = chunk_remaining_ * 16 + static_cast<unsigned>(digit);
+    chunk_remaining_ = chunk_remaining_ * 16 + *digit;
     return chunk_remaining_ == 0 ? skip(c) : Status::incomplete;
   }
   if (state_ == State::size_begin || (c != ';' && c != '\r')) {

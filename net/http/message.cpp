@@ -2,19 +2,17 @@
 
 #include "core/text/ascii.hpp"
 #include "core/text/json_writer.hpp"
-#include "net/http/syntax.hpp"
+#include "core/text/number.hpp"
+
+#include <boost/beast/http/status.hpp>
+#include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 #include <cstddef>
+#include <cstdint>
+#include <ranges>
 
 namespace graftd::http {
-
-namespace {
-
-constexpr std::string_view hex_digits = "0123456789ABCDEF";
-
-}  // namespace
 
 const std::string* Request::header(std::string_view name) const {
   const auto it = std::find_if(
@@ -46,20 +44,16 @@ std::optional<std::string> percent_decode(std::string_view text, bool plus_is_sp
   std::string out;
   out.reserve(text.size());
   for (std::size_t pos = 0; pos < text.size(); ++pos) {
-    if (text[pos] == '+' && plus_is_space) {
-      out.push_back(' ');
-      continue;
-    }
     if (text[pos] != '%') {
-      out.push_back(text[pos]);
+      out.push_back(text[pos] == '+' && plus_is_space ? ' ' : text[pos]);
       continue;
     }
-    const int high = pos + 2 < text.size() ? hex_value(text[pos + 1]) : -1;
-    const int low = pos + 2 < text.size() ? hex_value(text[pos + 2]) : -1;
-    if (high < 0 || low < 0) {
+    const std::string_view digits = text.substr(pos + 1, 2);
+    const auto byte = parse_number<std::uint8_t>(digits, 16);
+    if (!byte || digits.size() != 2) {
       return std::nullopt;
     }
-    out.push_back(static_cast<char>(high * 16 + low));
+    out.push_back(static_cast<char>(*byte));
     pos += 2;
   }
   return out;
@@ -68,26 +62,22 @@ std::optional<std::string> percent_decode(std::string_view text, bool plus_is_sp
 std::string percent_encode(std::string_view text) {
   std::string out;
   for (const char c : text) {
-    const bool is_unreserved = (c >= '0' && c <= '9') ||
-                               (to_lower(c) >= 'a' && to_lower(c) <= 'z') ||
-                               std::string_view("-._~").find(c) != std::string_view::npos;
-    if (is_unreserved) {
+    const bool is_letter = to_lower(c) >= 'a' && to_lower(c) <= 'z';
+    if (is_letter || is_digit(c) || std::string_view("-._~").contains(c)) {
       out.push_back(c);
-      continue;
+    } else {
+      out += fmt::format("%{:02X}", static_cast<std::uint8_t>(c));
     }
-    const auto byte = static_cast<std::uint8_t>(c);
-    out.push_back('%');
-    out.push_back(hex_digits[byte >> 4]);
-    out.push_back(hex_digits[byte & 0xf]);
   }
   return out;
 }
 
+// Boost.URL cannot parse request targets or queries here: it rejects the characters [ ] { } | ^ and
+// ", which clients such as curl send unescaped. Percent coding alone does not justify the library.
 std::optional<Headers> split_query(std::string_view query) {
   Headers pairs;
-  while (!query.empty()) {
-    const std::string_view pair = query.substr(0, query.find('&'));
-    query.remove_prefix(std::min(query.size(), pair.size() + 1));
+  for (const auto parameter : std::views::split(query, '&')) {
+    const std::string_view pair(parameter);
     if (pair.empty()) {
       continue;
     }
@@ -111,54 +101,7 @@ bool equal_ignoring_case(std::string_view a, std::string_view b) {
 }
 
 std::string_view reason_phrase(unsigned status) {
-  struct Phrase {
-    unsigned status;
-    std::string_view text;
-  };
-
-  static constexpr std::array phrases = {
-      Phrase{200, "OK"},
-      Phrase{201, "Created"},
-      Phrase{202, "Accepted"},
-      Phrase{204, "No Content"},
-      Phrase{206, "Partial Content"},
-      Phrase{301, "Moved Permanently"},
-      Phrase{302, "Found"},
-      Phrase{303, "See Other"},
-      Phrase{304, "Not Modified"},
-      Phrase{307, "Temporary Redirect"},
-      Phrase{308, "Permanent Redirect"},
-      Phrase{400, "Bad Request"},
-      Phrase{401, "Unauthorized"},
-      Phrase{403, "Forbidden"},
-      Phrase{404, "Not Found"},
-      Phrase{405, "Method Not Allowed"},
-      Phrase{406, "Not Acceptable"},
-      Phrase{408, "Request Timeout"},
-      Phrase{409, "Conflict"},
-      Phrase{410, "Gone"},
-      Phrase{411, "Length Required"},
-      Phrase{412, "Precondition Failed"},
-      Phrase{413, "Content Too Large"},
-      Phrase{414, "URI Too Long"},
-      Phrase{415, "Unsupported Media Type"},
-      Phrase{417, "Expectation Failed"},
-      Phrase{421, "Misdirected Request"},
-      Phrase{426, "Upgrade Required"},
-      Phrase{429, "Too Many Requests"},
-      Phrase{431, "Request Header Fields Too Large"},
-      Phrase{500, "Internal Server Error"},
-      Phrase{501, "Not Implemented"},
-      Phrase{502, "Bad Gateway"},
-      Phrase{503, "Service Unavailable"},
-      Phrase{504, "Gateway Timeout"},
-      Phrase{505, "HTTP Version Not Supported"},
-      Phrase{507, "Insufficient Storage"},
-  };
-  const auto* it = std::find_if(phrases.begin(), phrases.end(), [status](const Phrase& phrase) {
-    return phrase.status == status;
-  });
-  return it == phrases.end() ? "Unknown" : it->text;
+  return boost::beast::http::obsolete_reason(boost::beast::http::int_to_status(status));
 }
 
 Response options_response(std::string allowed) {

@@ -110,8 +110,8 @@ std::optional<Headers> split_query(std::string_view query);
 // Returns true if `a` and `b` are equal apart from the case of ASCII letters.
 bool equal_ignoring_case(std::string_view a, std::string_view b);
 
-// Returns the reason phrase of an HTTP status, such as "Not Found" for 404, or "Unknown" for a
-// status that is not in graftd's table.
+// Returns the reason phrase of an HTTP status, such as "Not Found" for 404, or
+// "<unknown-status>" for a status that Beast does not know.
 std::string_view reason_phrase(unsigned status);
 
 // The optional fields of the error object that json_error() builds.

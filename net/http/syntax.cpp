@@ -1,13 +1,13 @@
 #include "net/http/syntax.hpp"
 
 #include "core/text/ascii.hpp"
+#include "core/text/number.hpp"
 #include "net/http/message.hpp"
 
 #include <algorithm>
-#include <charconv>
+#include <cctype>
 #include <cstddef>
 #include <cstdint>
-#include <system_error>
 
 namespace graftd::http {
 
@@ -15,7 +15,7 @@ namespace {
 
 bool is_letter(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); }
 
-bool is_hex_digit(char c) { return hex_value(c) >= 0; }
+bool is_hex_digit(char c) { return std::isxdigit(static_cast<unsigned char>(c)) != 0; }
 
 // Underscores are not valid in host names, but many container names contain them.
 bool is_name_character(char c) {
@@ -25,20 +25,10 @@ bool is_name_character(char c) {
 bool is_ipv6_character(char c) { return is_hex_digit(c) || c == ':' || c == '.'; }
 
 bool is_port(std::string_view text) {
-  unsigned port = 0;
-  const auto [end, ec] = std::from_chars(text.data(), text.data() + text.size(), port);
-  return ec == std::errc() && end == text.data() + text.size() && text.size() <= 5 && port <= 65535;
+  return text.size() <= 5 && parse_number<std::uint16_t>(text).has_value();
 }
 
 }  // namespace
-
-int hex_value(char c) {
-  if (is_digit(c)) {
-    return c - '0';
-  }
-  const char lower = to_lower(c);
-  return lower >= 'a' && lower <= 'f' ? lower - 'a' + 10 : -1;
-}
 
 bool is_token_character(char c) {
   return is_letter(c) || is_digit(c) ||

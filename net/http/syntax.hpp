@@ -8,8 +8,6 @@
 
 namespace graftd::http {
 
-// Returns the value of the hexadecimal digit `c`, or -1 if it is not one.
-int hex_value(char c);
 // Returns true if `c` is allowed in a method or a header name (tchar, RFC 9110 §5.6.2).
 bool is_token_character(char c);
 // Returns true if all bytes of `text` are in the range '!' to '~', which excludes the space.

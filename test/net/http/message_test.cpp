@@ -4,8 +4,10 @@
 #include "net/http/syntax.hpp"
 
 #include <doctest/doctest.h>
+#include <fmt/format.h>
 
 #include <string>
+#include <string_view>
 
 // Tests the HTTP message helpers: percent encoding, queries, headers, errors and host syntax.
 
@@ -22,7 +24,7 @@ TEST_CASE("percent decoding undoes percent encoding for every byte") {
 }
 
 TEST_CASE("percent decoding rejects a percent sign without two hex digits") {
-  for (const char* text : {"%", "%4", "a%", "a%4", "%zz", "%4g", "%%41", "%+1"}) {
+  for (const char* text : {"%", "%4", "a%", "a%4", "%zz", "%4g", "%%41", "%+1", "%-1", "% 1"}) {
     CAPTURE(text);
     CHECK_FALSE(percent_decode(text));
     CHECK_FALSE(is_valid_percent_encoding(text));
@@ -42,6 +44,18 @@ TEST_CASE("a query is split into decoded pairs in order") {
   CHECK(request.query_value("a") == "1");
   CHECK(request.query_value("x") == " ");
   CHECK_FALSE(request.query_value("y"));
+}
+
+TEST_CASE("a target may contain the characters that curl sends without escaping them") {
+  for (const char c : std::string_view(R"([]{}|^"\<>)")) {
+    CAPTURE(c);
+    const std::string key = {'a', c, 'b'};
+    const auto parsed = parse_request_header(
+        fmt::format("GET /v1/kv/{0}?&prefix={0}& HTTP/1.1\r\nHost: a\r\n\r\n", key), {});
+    REQUIRE(parsed.has_value());
+    CHECK(percent_decode(parsed->request.path) == "/v1/kv/" + key);
+    CHECK(split_query(parsed->request.query) == Headers{{"prefix", key}});
+  }
 }
 
 TEST_CASE("headers are looked up by name, case-insensitively in a response") {
