@@ -4,6 +4,7 @@
 #include "core/text/json_writer.hpp"
 #include "net/http/syntax.hpp"
 
+#include <boost/beast/core/string.hpp>
 #include <boost/beast/http/basic_parser.hpp>
 #include <boost/beast/http/error.hpp>
 #include <boost/version.hpp>
@@ -140,7 +141,7 @@ Verdict accept_target(Request& request) {
   }
   if (std::optional<SplitTarget> absolute = split_absolute_target(request.target)) {
     const std::string* host = request.header("host");
-    if (host == nullptr || !equal_ignoring_case(absolute->authority, *host)) {
+    if (host == nullptr || !beast::iequals(absolute->authority, *host)) {
       return std::unexpected(
           bad_request("the host in the request target does not match the Host header"));
     }
@@ -235,7 +236,7 @@ Verdict accept_expect(HeaderParser& parser) {
     return {};
   }
   if (parser.expect_count > 1 ||
-      !equal_ignoring_case(*parser.header.request.header("expect"), "100-continue")) {
+      !beast::iequals(*parser.header.request.header("expect"), "100-continue")) {
     return std::unexpected(
         json_error(417, "expectation_failed", "only Expect: 100-continue is supported"));
   }
@@ -289,7 +290,7 @@ bool wants_websocket(const HeaderParser& parser) {
     return false;
   }
   const std::string* upgrade = parser.header.request.header("upgrade");
-  return upgrade != nullptr && equal_ignoring_case(*upgrade, "websocket");
+  return upgrade != nullptr && beast::iequals(*upgrade, "websocket");
 }
 
 char sanitize(char c) { return static_cast<std::uint8_t>(c) < 0x20 || c == 0x7f ? ' ' : c; }

@@ -3,6 +3,7 @@
 #include "core/text/ascii.hpp"
 #include "net/http/syntax.hpp"
 
+#include <boost/beast/core/string.hpp>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -46,7 +47,7 @@ bool Http2Header::add_regular_field(std::string_view name, std::string_view valu
     return false;
   }
   if (name == "host" && !authority_.empty()) {
-    return equal_ignoring_case(value, authority_);
+    return boost::beast::iequals(value, authority_);
   }
   has_length_ = has_length_ || name == "content-length";
   lines_.append(name).append(": ").append(value).append("\r\n");

@@ -4,6 +4,7 @@
 #include "core/text/json_writer.hpp"
 #include "core/text/number.hpp"
 
+#include <boost/beast/core/string.hpp>
 #include <boost/beast/http/status.hpp>
 #include <fmt/format.h>
 
@@ -35,7 +36,7 @@ std::optional<std::string> Request::query_value(std::string_view name) const {
 
 const std::string* Response::header(std::string_view name) const {
   const auto it = std::find_if(headers.begin(), headers.end(), [name](const auto& pair) {
-    return equal_ignoring_case(pair.first, name);
+    return boost::beast::iequals(pair.first, name);
   });
   return it == headers.end() ? nullptr : &it->second;
 }
@@ -92,12 +93,6 @@ std::optional<Headers> split_query(std::string_view query) {
     pairs.emplace_back(std::move(*name), std::move(*value));
   }
   return pairs;
-}
-
-bool equal_ignoring_case(std::string_view a, std::string_view b) {
-  return std::equal(a.begin(), a.end(), b.begin(), b.end(), [](char left, char right) {
-    return to_lower(left) == to_lower(right);
-  });
 }
 
 std::string_view reason_phrase(unsigned status) {

@@ -107,9 +107,6 @@ std::string percent_encode(std::string_view text);
 // '+' decoded as a space. Returns nullopt if an escape is malformed.
 std::optional<Headers> split_query(std::string_view query);
 
-// Returns true if `a` and `b` are equal apart from the case of ASCII letters.
-bool equal_ignoring_case(std::string_view a, std::string_view b);
-
 // Returns the reason phrase of an HTTP status, such as "Not Found" for 404, or
 // "<unknown-status>" for a status that Beast does not know.
 std::string_view reason_phrase(unsigned status);

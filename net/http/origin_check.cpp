@@ -2,6 +2,7 @@
 
 #include "net/http/syntax.hpp"
 
+#include <boost/beast/core/string.hpp>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -17,7 +18,7 @@ bool is_ip_literal(std::string_view name) {
 
 bool is_allowed_host(std::string_view name, const std::vector<std::string>& hosts) {
   return !name.empty() && std::any_of(hosts.begin(), hosts.end(), [name](const std::string& host) {
-    return equal_ignoring_case(name, strip_port(host));
+    return boost::beast::iequals(name, strip_port(host));
   });
 }
 
@@ -50,7 +51,7 @@ bool is_cross_origin(const Request& request, const std::vector<std::string>& hos
   }
   const std::string* host = request.header("host");
   return origin != nullptr &&
-         (host == nullptr || !equal_ignoring_case(origin_host(*origin), *host));
+         (host == nullptr || !boost::beast::iequals(origin_host(*origin), *host));
 }
 
 // A same-origin GET over plain HTTP has neither Origin nor Sec-Fetch-Site, but browsers always send
@@ -130,7 +131,7 @@ std::optional<std::string> origin_rejection_reason(const Response& rejection) {
 
 bool is_local_host(std::string_view host, const std::vector<std::string>& hosts) {
   const std::string_view name = strip_port(host);
-  return equal_ignoring_case(name, "localhost") || name == "[::1]" ||
+  return boost::beast::iequals(name, "localhost") || name == "[::1]" ||
          (is_ip_literal(name) && name.starts_with("127.")) || is_allowed_host(name, hosts);
 }
 

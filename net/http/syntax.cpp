@@ -2,7 +2,8 @@
 
 #include "core/text/ascii.hpp"
 #include "core/text/number.hpp"
-#include "net/http/message.hpp"
+
+#include <boost/beast/core/string.hpp>
 
 #include <algorithm>
 #include <cctype>
@@ -104,7 +105,7 @@ bool is_valid_host(std::string_view text) {
 std::optional<SplitTarget> split_absolute_target(std::string_view target) {
   constexpr std::string_view scheme = "http://";
   if (target.size() <= scheme.size() ||
-      !equal_ignoring_case(target.substr(0, scheme.size()), scheme)) {
+      !boost::beast::iequals(target.substr(0, scheme.size()), scheme)) {
     return std::nullopt;
   }
   target.remove_prefix(scheme.size());
