@@ -1,8 +1,9 @@
 #include "net/metrics/process.hpp"
 
+#include "core/text/number.hpp"
+
 #include <algorithm>
 #include <cstdint>
-#include <cstdlib>
 #include <ctime>
 #include <filesystem>
 #include <fstream>
@@ -36,7 +37,7 @@ ProcessStat read_stat() {
   ProcessStat stat;
   std::string field;
   for (int number = 3; fields >> field; ++number) {
-    const auto value = [&field] { return std::strtoull(field.c_str(), nullptr, 10); };
+    const auto value = [&field] { return parse_number<std::uint64_t>(field).value_or(0); };
     if (number == 14 || number == 15) {
       stat.cpu_s += static_cast<double>(value()) / ticks_per_second;
     } else if (number == 22) {

@@ -4,6 +4,7 @@
 #include "net/tls/openssl.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/rand.h>
@@ -71,14 +72,14 @@ void add_extensions(X509& certificate, X509& issuer, const Subject& subject) {
   add(NID_key_usage, "critical,digitalSignature");
   add(NID_ext_key_usage,
       subject.kind == Subject::Kind::client ? "clientAuth" : "serverAuth,clientAuth");
-  std::string hosts;
+  std::vector<std::string> hosts;
   for (const std::string& host : subject.hosts) {
     openssl::require(is_valid_san(host),
                      fmt::format("\"{}\" is not a valid host name or IP address", host));
-    hosts += (openssl::is_ip_address(host) ? ",IP:" : ",DNS:") + host;
+    hosts.push_back((openssl::is_ip_address(host) ? "IP:" : "DNS:") + host);
   }
   if (!hosts.empty()) {
-    add(NID_subject_alt_name, hosts.substr(1));
+    add(NID_subject_alt_name, fmt::to_string(fmt::join(hosts, ",")));
   }
 }
 

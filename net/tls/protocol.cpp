@@ -3,9 +3,11 @@
 #include "net/tls/openssl.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <set>
 #include <stdexcept>
+#include <string_view>
 
 namespace graftd::tls {
 namespace {
@@ -48,10 +50,10 @@ std::string make_cipher_list(const std::vector<std::string>& names) {
     // Go's older names for these suites lack the hash.
     remaining.insert(name.ends_with("_WITH_CHACHA20_POLY1305") ? name + "_SHA256" : name);
   }
-  std::string list;
+  std::vector<std::string_view> list;
   for (const char* suite : selectable_suites) {
     if (remaining.erase(suite) > 0) {
-      list += fmt::format("{}{}", list.empty() ? "" : ":", OPENSSL_cipher_name(suite));
+      list.emplace_back(OPENSSL_cipher_name(suite));
     }
   }
   for (const char* suite : suites_without_effect) {
@@ -63,7 +65,7 @@ std::string make_cipher_list(const std::vector<std::string>& names) {
                     *remaining.begin(),
                     selectable_suites[0]));
   }
-  return list;
+  return fmt::to_string(fmt::join(list, ":"));
 }
 
 }  // namespace graftd::tls

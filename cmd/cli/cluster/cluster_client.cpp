@@ -7,6 +7,7 @@
 
 #include <boost/json.hpp>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <chrono>
@@ -117,11 +118,7 @@ class EndpointErrors {
   }
 
   std::string text() const {
-    std::string text;
-    for (const std::string& message : messages_) {
-      text += (text.empty() ? "" : "\n  ") + message;
-    }
-    return messages_.size() > 1 ? "\n  " + text : text;
+    return fmt::format("{}{}", messages_.size() > 1 ? "\n  " : "", fmt::join(messages_, "\n  "));
   }
 
  private:

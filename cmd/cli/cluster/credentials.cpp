@@ -6,6 +6,8 @@
 #include "net/tls/certificates.hpp"
 #include "store/files/read_file.hpp"
 
+#include <boost/algorithm/string/classification.hpp>
+#include <boost/algorithm/string/trim.hpp>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -35,7 +37,7 @@ SharedCredentials& shared_credentials() {
 
 // Strips trailing whitespace. Throws UsageError if the rest is empty or not printable ASCII.
 std::string checked_token(const std::string& flag, std::string token) {
-  token.erase(token.find_last_not_of(" \t\r\n") + 1);
+  boost::trim_right_if(token, boost::is_any_of(" \t\r\n"));
   if (token.empty() || std::ranges::any_of(token, [](char c) { return c <= ' ' || c > '~'; })) {
     throw UsageError(flag + ": invalid token; expected the form ID.SECRET");
   }

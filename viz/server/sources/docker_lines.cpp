@@ -3,6 +3,7 @@
 #include "core/cluster/entry.hpp"
 #include "core/time/timestamp.hpp"
 
+#include <boost/algorithm/string/trim.hpp>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -54,9 +55,7 @@ std::optional<DockerLine> parse_timestamped_line(std::string_view chunk) {
 }
 
 void strip_line_end(std::string& text) {
-  while (!text.empty() && (text.back() == '\n' || text.back() == '\r')) {
-    text.pop_back();
-  }
+  boost::trim_right_if(text, [](char c) { return c == '\n' || c == '\r'; });
 }
 
 bool is_json_object(std::string_view text) { return text.starts_with('{'); }
@@ -231,9 +230,7 @@ std::string DockerLogCursor::since() const {
   if (from_ns == 0) {
     return "0";
   }
-  std::string fraction = std::to_string(from_ns % ns_per_s);
-  fraction.insert(0, 9 - fraction.size(), '0');
-  return fmt::format("{}.{}", from_ns / ns_per_s, fraction);
+  return fmt::format("{}.{:09}", from_ns / ns_per_s, from_ns % ns_per_s);
 }
 
 void DockerLogCursor::start_stream() {

@@ -1,6 +1,7 @@
 #include "viz/server/sources/docker_responses.hpp"
 
 #include "core/text/json_writer.hpp"
+#include "core/text/number.hpp"
 #include "viz/json_value.hpp"
 
 #include <boost/json/array.hpp>
@@ -8,7 +9,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 
 namespace graftd::viz::sources {
 namespace {
@@ -21,14 +21,12 @@ constexpr DockerVersion version_max = {.major = 1, .minor = 52};
 constexpr std::size_t message_bytes_max = 300;
 
 std::optional<DockerVersion> parse_version(std::string_view text) {
-  DockerVersion version;
-  const char* end = text.data() + text.size();
-  const auto major = std::from_chars(text.data(), end, version.major);
-  if (major.ec != std::errc() || major.ptr == end || *major.ptr != '.') {
+  const auto major = take_number<std::uint32_t>(text);
+  if (!major || !text.starts_with('.')) {
     return std::nullopt;
   }
-  const auto minor = std::from_chars(major.ptr + 1, end, version.minor);
-  return minor.ec == std::errc() && minor.ptr == end ? std::optional(version) : std::nullopt;
+  const auto minor = parse_number<std::uint32_t>(text.substr(1));
+  return minor ? std::optional(DockerVersion{*major, *minor}) : std::nullopt;
 }
 
 std::string strip_leading_slash(std::string_view name) {

@@ -1,12 +1,12 @@
 #include "viz/server/sources/pull_collector.hpp"
 
+#include "core/text/number.hpp"
 #include "net/http/served_by_header.hpp"
 
 #include <boost/asio/post.hpp>
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cstdlib>
 #include <tuple>
 #include <utility>
 
@@ -131,7 +131,7 @@ void PullCollector::start_pull(const HostPort& address, Endpoint& endpoint) {
     Pull pull{.member = member, .after = after, .has_response = result.has_value()};
     if (const std::string* position = result ? result->header("x-graftd-position") : nullptr) {
       pull.member = *result->header(http::served_by_header);
-      pull.position = std::strtoull(position->c_str(), nullptr, 10);
+      pull.position = parse_number<std::uint64_t>(*position).value_or(0);
       pull.lines = std::move(result->body);
     } else {
       pull.error = error_text(result);
