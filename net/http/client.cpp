@@ -31,22 +31,22 @@ namespace {
 using Clock = std::chrono::steady_clock;
 
 // Resolves `endpoint` and connects to it within `timeout`. Returns the socket's descriptor.
-boost::system::result<int, ClientError> open_connection(const HostPort& endpoint,
-                                                        Duration timeout) {
+std::expected<int, ClientError> open_connection(const HostPort& endpoint, Duration timeout) {
   const std::string prefix = fmt::format("cannot connect to {}: ", to_string(endpoint));
   const Clock::time_point deadline = Clock::now() + timeout;
   const auto addresses = net::resolve_host(endpoint.host, endpoint.port, timeout);
   if (!addresses) {
-    return ClientError{false, prefix + addresses.error().message};
+    return std::unexpected(ClientError{false, prefix + addresses.error().message});
   }
   const auto socket = net::connect_tcp(addresses->get(), deadline);
   if (!socket) {
     const bool timed_out = socket.error() == boost::system::errc::timed_out;
-    return ClientError{.message = prefix + (timed_out ? "no response before the timeout"
-                                                      : socket.error().message()),
-                       .is_refused = socket.error() == boost::system::errc::connection_refused};
+    return std::unexpected(ClientError{
+        .message =
+            prefix + (timed_out ? "no response before the timeout" : socket.error().message()),
+        .is_refused = socket.error() == boost::system::errc::connection_refused});
   }
-  return {boost::system::in_place_value, *socket};
+  return *socket;
 }
 
 // Converts the return value of send() or recv(). EINTR is reported as would_block.
@@ -108,7 +108,7 @@ BlockingTransport::~BlockingTransport() {
 std::optional<ClientError> BlockingTransport::open(const HostPort& endpoint,
                                                    Duration timeout,
                                                    const Credentials& credentials) {
-  const boost::system::result<int, ClientError> opened = open_connection(endpoint, timeout);
+  const std::expected<int, ClientError> opened = open_connection(endpoint, timeout);
   if (!opened) {
     return opened.error();
   }
@@ -331,11 +331,6 @@ std::optional<ClientError> stream_response(BlockingTransport& transport,
 
 }  // namespace
 
-void throw_exception_from_error(const ClientError& failure,
-                                const boost::source_location& /*location*/) {
-  throw std::runtime_error(failure.message);
-}
-
 bool carries_credentials(const Request& request) {
   return request.header("authorization") != nullptr ||
          (request.method == "POST" && request.target.starts_with("/v1/login"));
@@ -379,12 +374,12 @@ std::optional<ClientError> Client::prepare(const Request& request) {
   return std::nullopt;
 }
 
-boost::system::result<Response, ClientError> Client::stream(const Request& request,
-                                                            Duration idle_timeout,
-                                                            const BodyCallback& on_body) {
+std::expected<Response, ClientError> Client::stream(const Request& request,
+                                                    Duration idle_timeout,
+                                                    const BodyCallback& on_body) {
   std::optional<ClientError> failure = prepare(request);
   if (failure) {
-    return *std::move(failure);
+    return std::unexpected(*std::move(failure));
   }
   ResponseParser parser({.max_header_bytes = limits_.header_bytes_max});
   failure = transport_->send_all(serialize_request(request, endpoint_, credentials_.token),
@@ -395,15 +390,14 @@ boost::system::result<Response, ClientError> Client::stream(const Request& reque
   close();
   if (failure) {
     failure->message = fmt::format("{}: {}", to_string(endpoint_), failure->message);
-    return *std::move(failure);
+    return std::unexpected(*std::move(failure));
   }
   return std::move(parser.response());
 }
 
-boost::system::result<Response, ClientError> Client::call(const Request& request,
-                                                          Duration timeout) {
+std::expected<Response, ClientError> Client::call(const Request& request, Duration timeout) {
   if (std::optional<ClientError> error = prepare(request)) {
-    return *std::move(error);
+    return std::unexpected(*std::move(error));
   }
   const Clock::time_point deadline = Clock::now() + timeout;
   const std::string text = serialize_request(request, endpoint_, credentials_.token);
@@ -418,7 +412,7 @@ boost::system::result<Response, ClientError> Client::call(const Request& request
     close();
     ClientError& reported = failure && !read_failure->is_permanent ? *failure : *read_failure;
     reported.message = fmt::format("{}: {}", to_string(endpoint_), reported.message);
-    return std::move(reported);
+    return std::unexpected(std::move(reported));
   }
   if (failure || !parser.can_reuse_connection()) {
     close();

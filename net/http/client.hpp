@@ -5,9 +5,8 @@
 #include "net/http/message.hpp"
 #include "net/tls/certificate_problem.hpp"
 
-#include <boost/system/result.hpp>
-
 #include <cstddef>
+#include <expected>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -34,11 +33,6 @@ struct ClientError {
   bool is_refused = false;   // Connecting failed with ECONNREFUSED.
   tls::CertificateProblem certificate_problem = tls::CertificateProblem::none;
 };
-
-// Throws std::runtime_error with the message of `failure`. Boost calls this hook when value() is
-// used on a boost::system::result<T, ClientError> that holds an error.
-[[noreturn]] void throw_exception_from_error(const ClientError& failure,
-                                             const boost::source_location& where);
 
 // The largest response header and body that a Client accepts. A larger response is an error.
 struct ClientLimits {
@@ -82,7 +76,7 @@ class Client {
   // Host and Content-Length headers. Returns the response whatever its status, or an error if no
   // complete response arrived. `timeout` covers sending and receiving, but not connecting. The host
   // name is resolved again for each new connection.
-  boost::system::result<Response, ClientError> call(const Request& request, Duration timeout);
+  std::expected<Response, ClientError> call(const Request& request, Duration timeout);
 
   // Receives each part of a streamed response body as it arrives. Returns false to stop reading.
   using BodyCallback = std::function<bool(std::string_view part)>;
@@ -92,9 +86,9 @@ class Client {
   // response has an empty body. A response with any other status is returned with its whole body.
   // Returns an error if the connection fails or no data arrives for `idle_timeout`. Always closes
   // the connection afterward. ClientLimits::body_bytes_max does not apply.
-  boost::system::result<Response, ClientError> stream(const Request& request,
-                                                      Duration idle_timeout,
-                                                      const BodyCallback& on_body);
+  std::expected<Response, ClientError> stream(const Request& request,
+                                              Duration idle_timeout,
+                                              const BodyCallback& on_body);
 
   // Closes the connection, if there is one. The next request reconnects.
   void close();

@@ -228,9 +228,8 @@ CallResult ClusterClient::call_until(Instant deadline,
       HttpResult result = call_endpoint(endpoint, request, attempt_timeout);
       const AttemptOutcome outcome = classify(result);
       const std::string message = describe_failure(endpoint, result);
-      errors.record(last_endpoint_, message, result.has_error() && env_.now() >= deadline);
-      all_errors_permanent =
-          all_errors_permanent && result.has_error() && result.error().is_permanent;
+      errors.record(last_endpoint_, message, !result && env_.now() >= deadline);
+      all_errors_permanent = all_errors_permanent && !result && result.error().is_permanent;
       if (outcome == AttemptOutcome::completed) {
         // A rejection applies only to this attempt, so an earlier attempt may still have been
         // applied. The exception is 412 (condition failed), which is the outcome of the

@@ -4,6 +4,7 @@
 #include "core/text/host_port.hpp"
 #include "net/http/client.hpp"
 
+#include <expected>
 #include <functional>
 #include <string>
 #include <variant>
@@ -34,7 +35,7 @@ struct OutcomeUnknown {
 // error status, or the reason why there is none.
 using CallResult = std::variant<http::Response, Unavailable, OutcomeUnknown>;
 // The result of one HTTP request to one endpoint: a response of any status, or a transport error.
-using HttpResult = boost::system::result<http::Response, http::ClientError>;
+using HttpResult = std::expected<http::Response, http::ClientError>;
 
 // The network and clock that ClusterClient uses. Tests substitute fakes.
 struct ClientEnv {

@@ -71,7 +71,7 @@ struct ScriptedCluster {
 // Returns a connection failure. `maybe_handled` means that the server may have received the
 // request.
 HttpResult transport_error(bool maybe_handled) {
-  return http::ClientError{.maybe_handled = maybe_handled, .message = "gone"};
+  return std::unexpected(http::ClientError{.maybe_handled = maybe_handled, .message = "gone"});
 }
 
 const std::vector<HostPort> three_endpoints = {{"a", 1}, {"b", 2}, {"c", 3}};

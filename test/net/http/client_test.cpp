@@ -6,6 +6,7 @@
 #include <doctest/doctest.h>
 
 #include <array>
+#include <expected>
 #include <netinet/in.h>
 #include <stdexcept>
 #include <string>
@@ -94,10 +95,10 @@ class CannedServer {
 
 // Sends one request to a CannedServer that replies with `response`. With `keep_open`, the timeout
 // is 200 ms.
-boost::system::result<Response, ClientError> call_canned(const std::string& response,
-                                                         ClientLimits limits = {},
-                                                         bool keep_open = false,
-                                                         std::string method = "GET") {
+std::expected<Response, ClientError> call_canned(const std::string& response,
+                                                 ClientLimits limits = {},
+                                                 bool keep_open = false,
+                                                 std::string method = "GET") {
   CannedServer server({response}, keep_open);
   Client connection({"127.0.0.1", server.port()}, seconds(5), limits);
   return connection.call(plain_request(std::move(method), "/"),
@@ -148,7 +149,6 @@ TEST_CASE("a request that fails to connect is reported as certainly not handled"
   REQUIRE_FALSE(unresolved.has_value());
   CHECK_FALSE(unresolved.error().maybe_handled);
   CHECK(contains(unresolved.error().message, "cannot resolve the host name"));
-  CHECK_THROWS_AS(unresolved.value(), std::runtime_error);
 }
 
 TEST_CASE("a request with a line break in its method, target or a header is not sent") {

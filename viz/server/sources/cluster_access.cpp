@@ -203,7 +203,7 @@ ClusterAccess::Result ClusterAccess::send(const HostPort& address,
   const auto now = std::chrono::steady_clock::now();
   if (const auto refusal = refusals_.find(key.first);
       !is_vizor && refusal != refusals_.end() && now < refusal->second.first) {
-    return refusal->second.second;
+    return std::unexpected(refusal->second.second);
   }
   auto idle = idle_.extract(key);
   lock.unlock();
@@ -217,7 +217,8 @@ ClusterAccess::Result ClusterAccess::send(const HostPort& address,
                              : http::Client(address, member_connect_timeout, {}, credentials);
   Result result = client.call(request, timeout);
   if (result && !http::is_from_node(*result)) {
-    return http::ClientError{true, to_string(address) + " is not a graftd node", true};
+    return std::unexpected(
+        http::ClientError{true, to_string(address) + " is not a graftd node", true});
   }
   lock.lock();
   if (!result && lacks_certificate(result.error())) {

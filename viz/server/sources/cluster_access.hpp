@@ -4,6 +4,7 @@
 #include "net/etcdclient/client.hpp"
 #include "net/http/client.hpp"
 
+#include <expected>
 #include <functional>
 #include <map>
 #include <memory>
@@ -40,7 +41,7 @@ struct Caller {
 class ClusterAccess {
  public:
   // The response of a member, whatever its status, or why there is none.
-  using Result = boost::system::result<http::Response, http::ClientError>;
+  using Result = std::expected<http::Response, http::ClientError>;
 
   explicit ClusterAccess(ClusterOptions options) : options_(std::move(options)) {}
 
