@@ -9,17 +9,15 @@
 #include <expected>
 #include <functional>
 #include <memory>
-#include <optional>
 #include <string>
 #include <string_view>
 
 namespace graftd::tls {
+class BlockingStream;
 class Certificates;
-}
+}  // namespace graftd::tls
 
 namespace graftd::http {
-
-class BlockingTransport;
 
 // Describes why Client could not obtain a complete HTTP response.
 struct ClientError {
@@ -96,15 +94,14 @@ class Client {
   const HostPort& endpoint() const { return endpoint_; }
 
  private:
-  // Validates `request` and makes sure that a connection without leftover input is open. Returns
-  // nullopt on success.
-  std::optional<ClientError> prepare(const Request& request);
+  // Returns the bytes to send for `request`, once a connection that may carry it is open.
+  std::expected<std::string, ClientError> begin_request(const Request& request);
 
   HostPort endpoint_;
   Duration connect_timeout_;
   ClientLimits limits_;
   Credentials credentials_;
-  std::unique_ptr<BlockingTransport> transport_;  // Null while not connected.
+  std::unique_ptr<tls::BlockingStream> connection_;  // Null while not connected.
 };
 
 }  // namespace graftd::http

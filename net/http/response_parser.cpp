@@ -80,13 +80,16 @@ ResponseParser::ResponseParser(Options options)
 
 ResponseParser::~ResponseParser() = default;
 
-boost::system::error_code ResponseParser::feed(std::string_view bytes) {
+std::expected<void, boost::system::error_code> ResponseParser::parse(std::string_view bytes) {
   unparsed_ += bytes;
   boost::system::error_code error;
   while (!error && !unparsed_.empty() && !parser_->is_done()) {
     unparsed_.erase(0, parser_->put(boost::asio::buffer(unparsed_), error));
   }
-  return error == boost::beast::http::error::need_more ? boost::system::error_code() : error;
+  if (error && error != boost::beast::http::error::need_more) {
+    return std::unexpected(error);
+  }
+  return {};
 }
 
 bool ResponseParser::feed_eof() {
@@ -98,9 +101,9 @@ bool ResponseParser::feed_eof() {
   return !error && parser_->is_done();
 }
 
-boost::system::error_code ResponseParser::start_next_response() {
+std::expected<void, boost::system::error_code> ResponseParser::parse_next_response() {
   parser_ = std::make_unique<BeastParser>(options_);
-  return feed({});
+  return parse({});
 }
 
 bool ResponseParser::is_header_done() const { return parser_->is_header_done(); }

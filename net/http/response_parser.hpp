@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <expected>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -24,7 +25,7 @@ class ResponseParser {
     std::optional<std::uint64_t> max_body_bytes{};  // No limit if empty.
     // Set for a HEAD request, whose response has no body regardless of its headers.
     bool skip_body = false;
-    // If set, receives the decoded body piece by piece during feed(), and response().body stays
+    // If set, receives the decoded body piece by piece during parse(), and response().body stays
     // empty. It must not destroy the parser.
     std::function<void(std::string_view)> on_body{};
   };
@@ -38,15 +39,15 @@ class ResponseParser {
   // Parses `bytes` up to the end of the response and buffers the rest. Returns a
   // boost::beast::http::error if the response is malformed or exceeds a limit; the parser is
   // unusable afterward.
-  boost::system::error_code feed(std::string_view bytes);
+  std::expected<void, boost::system::error_code> parse(std::string_view bytes);
 
   // Signals that the server has closed the connection. Returns true if the response is complete,
   // which includes a body that is delimited by the end of the connection.
   bool feed_eof();
 
   // Discards a complete response, such as an interim (1xx) one, and parses the buffered bytes as
-  // the beginning of the next. Returns errors as feed() does.
-  boost::system::error_code start_next_response();
+  // the beginning of the next. Returns errors as parse() does.
+  std::expected<void, boost::system::error_code> parse_next_response();
 
   // Returns true once the status line and all headers have been parsed.
   bool is_header_done() const;
@@ -58,7 +59,7 @@ class ResponseParser {
   bool can_reuse_connection() const;
 
   // Returns what has been parsed so far, with header names in lower case. The status is valid once
-  // is_header_done(). The caller may remove the body between calls to feed().
+  // is_header_done(). The caller may remove the body between calls to parse().
   Response& response();
 
  private:

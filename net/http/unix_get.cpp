@@ -1,5 +1,6 @@
 #include "net/http/unix_get.hpp"
 
+#include "net/http/request_serializer.hpp"
 #include "net/http/response_parser.hpp"
 
 #include <boost/asio/buffer.hpp>
@@ -28,30 +29,28 @@ constexpr Duration header_timeout = std::chrono::seconds(20);
 }  // namespace
 
 struct UnixGet::Impl : std::enable_shared_from_this<Impl> {
-  Impl(boost::asio::io_context& loop,
-       const std::string& target,
-       Duration limit,
-       UnixGetHandlers callbacks)
+  Impl(boost::asio::io_context& loop, Duration limit, UnixGetHandlers callbacks)
       : socket(loop),
         timer(loop),
         timeout(limit),
         handlers(std::move(callbacks)),
-        request("GET " + target +
-                " HTTP/1.1\r\nHost: docker\r\nUser-Agent: graftd\r\nConnection: close\r\n\r\n"),
         parser({.on_body = [this](std::string_view bytes) {
           if (!ended) {
             handlers.on_bytes(parser.response().status, bytes);
           }
         }}) {}
 
-  void start(const std::string& path) {
+  void start(const std::string& path, const std::string& target) {
     // Asio would throw for a path that does not fit into a socket address.
     if (path.size() >= sizeof(sockaddr_un::sun_path)) {
-      boost::asio::post(socket.get_executor(), [self = shared_from_this()] {
-        self->finish("the socket path is too long");
-      });
-      return;
+      return fail_later("the socket path is too long");
     }
+    auto bytes = serialize_request(
+        {.method = "GET", .target = target, .headers = {{"connection", "close"}}}, "docker");
+    if (!bytes) {
+      return fail_later(bytes.error());
+    }
+    request = *std::move(bytes);
     arm_timer(timeout > Duration(0) ? timeout : header_timeout);
     socket.async_connect(Local::endpoint(path), [self = shared_from_this()](const error_code& ec) {
       if (ec) {
@@ -60,6 +59,12 @@ struct UnixGet::Impl : std::enable_shared_from_this<Impl> {
         self->send();
       }
     });
+  }
+
+  // No handler may run before the constructor of UnixGet has returned.
+  void fail_later(const std::string& reason) {
+    boost::asio::post(socket.get_executor(),
+                      [self = shared_from_this(), reason] { self->finish(reason); });
   }
 
   void arm_timer(Duration limit) {
@@ -108,8 +113,8 @@ struct UnixGet::Impl : std::enable_shared_from_this<Impl> {
       return;
     }
     const auto self = shared_from_this();  // A callback may destroy the UnixGet.
-    if (const error_code ec = parser.feed({buffer.data(), size})) {
-      return finish("the response is not valid HTTP: " + ec.message());
+    if (const auto parsed = parser.parse({buffer.data(), size}); !parsed) {
+      return finish("the response is not valid HTTP: " + parsed.error().message());
     }
     if (parser.is_done()) {
       return finish("");
@@ -161,8 +166,8 @@ UnixGet::UnixGet(boost::asio::io_context& loop,
                  const std::string& target,
                  Duration timeout,
                  UnixGetHandlers handlers)
-    : impl_(std::make_shared<Impl>(loop, target, timeout, std::move(handlers))) {
-  impl_->start(socket_path);
+    : impl_(std::make_shared<Impl>(loop, timeout, std::move(handlers))) {
+  impl_->start(socket_path, target);
 }
 
 UnixGet::~UnixGet() { impl_->stop(); }

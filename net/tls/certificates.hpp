@@ -26,6 +26,7 @@
 //   protocol.hpp        Protocol: the allowed TLS versions and cipher suites
 //   session.hpp         Session: the non-blocking TLS state of one connection
 //   socket.hpp          Socket: an Asio stream with optional TLS, built on Session
+//   blocking_stream.hpp BlockingStream: a blocking stream for requests, built on Session
 //   client_socket.hpp   ClientSocket: a blocking client connection with optional TLS
 //   verifier.hpp        Verifier: allowed names and revocation lists, internal to this module
 //   openssl.hpp         OpenSSL helpers, internal to this module
