@@ -54,7 +54,7 @@ struct UnixGet::Impl : std::enable_shared_from_this<Impl> {
     arm_timer(timeout > Duration(0) ? timeout : header_timeout);
     socket.async_connect(Local::endpoint(path), [self = shared_from_this()](const error_code& ec) {
       if (ec) {
-        self->finish(ec.message());
+        self->fail(ec.message());
       } else {
         self->send();
       }
@@ -64,14 +64,14 @@ struct UnixGet::Impl : std::enable_shared_from_this<Impl> {
   // No handler may run before the constructor of UnixGet has returned.
   void fail_later(const std::string& reason) {
     boost::asio::post(socket.get_executor(),
-                      [self = shared_from_this(), reason] { self->finish(reason); });
+                      [self = shared_from_this(), reason] { self->fail(reason); });
   }
 
   void arm_timer(Duration limit) {
     timer.expires_after(limit);
     timer.async_wait([self = shared_from_this()](const error_code& ec) {
       if (!ec) {
-        self->finish("no response before the timeout");
+        self->fail("no response before the timeout");
       }
     });
   }
@@ -85,7 +85,7 @@ struct UnixGet::Impl : std::enable_shared_from_this<Impl> {
                              [self = shared_from_this()](const error_code& ec, std::size_t) {
                                self->sent = true;
                                if (ec) {
-                                 self->finish(ec.message());
+                                 self->fail(ec.message());
                                } else {
                                  self->read();
                                }
@@ -114,10 +114,10 @@ struct UnixGet::Impl : std::enable_shared_from_this<Impl> {
     }
     const auto self = shared_from_this();  // A callback may destroy the UnixGet.
     if (const auto parsed = parser.parse({buffer.data(), size}); !parsed) {
-      return finish("the response is not valid HTTP: " + parsed.error().message());
+      return fail("the response is not valid HTTP: " + parsed.error().message());
     }
     if (parser.is_done()) {
-      return finish("");
+      return finish({});
     }
     if (parser.is_header_done() && timeout == Duration(0)) {
       timer.cancel();
@@ -129,16 +129,20 @@ struct UnixGet::Impl : std::enable_shared_from_this<Impl> {
     if (ended) {
       return;
     }
-    const bool is_complete = error == boost::asio::error::eof && parser.feed_eof();
-    finish(is_complete ? "" : "the connection was lost: " + error.message());
+    if (error == boost::asio::error::eof && parser.feed_eof()) {
+      return finish({});
+    }
+    fail("the connection was lost: " + error.message());
   }
 
-  void finish(const std::string& reason) {
+  void fail(const std::string& reason) { finish(std::unexpected(reason)); }
+
+  void finish(const std::expected<void, std::string>& outcome) {
     if (ended) {
       return;
     }
     stop();
-    handlers.on_end(parser.is_header_done() ? parser.response().status : 0, reason);
+    handlers.on_end(parser.is_header_done() ? parser.response().status : 0, outcome);
   }
 
   void stop() {

@@ -2,6 +2,7 @@
 
 #include "core/base/types.hpp"
 
+#include <expected>
 #include <functional>
 #include <memory>
 #include <string>
@@ -17,9 +18,9 @@ namespace graftd::http {
 struct UnixGetHandlers {
   // Receives the response status and the next part of the decoded body, which may have any size.
   std::function<void(unsigned status, std::string_view bytes)> on_bytes;
-  // Called once, as the last callback. `reason` is empty if the response is complete, and otherwise
-  // describes the error. `status` is 0 if no response header arrived.
-  std::function<void(unsigned status, const std::string& reason)> on_end;
+  // Called once, as the last callback. `outcome` has an error message unless the response is
+  // complete. `status` is 0 if no response header arrived.
+  std::function<void(unsigned status, const std::expected<void, std::string>& outcome)> on_end;
 };
 
 // One asynchronous GET request on its own Unix socket connection, with a response of any length.

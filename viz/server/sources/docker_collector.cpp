@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <expected>
 #include <set>
 #include <utility>
 
@@ -68,23 +69,25 @@ void DockerCollector::Impl::send_request(const std::string& target,
                 }
               },
           .on_end =
-              [this, done = std::move(done)](unsigned status, const std::string& error) {
-                std::string response =
-                    error.empty() ? std::move(response_body) : std::string(error);
-                done(error.empty() ? status : 0, std::move(response));
+              [this, done = std::move(done)](unsigned status,
+                                             const std::expected<void, std::string>& outcome) {
+                if (!outcome) {
+                  return on_connection_lost(outcome.error());
+                }
+                done(status, std::move(response_body));
               }});
 }
 
 void DockerCollector::Impl::connect() {
   send_request("/version", [this](unsigned status, const std::string& response) {
     if (status != 200) {
-      return on_connection_lost(status == 0 ? response : parse_error_message(response));
+      return on_connection_lost(parse_error_message(response));
     }
-    const NegotiatedVersion choice = negotiate_version(response);
-    if (!choice.error.empty()) {
-      return on_connection_lost(choice.error);
+    const auto version = negotiate_version(response);
+    if (!version) {
+      return on_connection_lost(version.error());
     }
-    api_version = to_string(choice.version);
+    api_version = to_string(*version);
     connected = true;
     watch_events();
     start_sync();
@@ -104,8 +107,8 @@ void DockerCollector::Impl::watch_events() {
       http::UnixGetHandlers{
           .on_bytes = [this](unsigned, std::string_view) { schedule_sync(sync_delay); },
           .on_end =
-              [this](unsigned, const std::string& error) {
-                on_connection_lost(error.empty() ? "event stream closed" : error);
+              [this](unsigned, const std::expected<void, std::string>& outcome) {
+                on_connection_lost(outcome.error_or("event stream closed"));
               }});
 }
 
@@ -175,13 +178,13 @@ void DockerCollector::Impl::start_sync() {
   resync_needed = false;
   to_inspect.clear();
   to_open.clear();
-  send_request(
-      api_target("/containers/json?all=1"), [this](unsigned status, const std::string& response) {
-        if (status != 200) {
-          return on_connection_lost(status == 0 ? response : parse_error_message(response));
-        }
-        handle_container_list(response);
-      });
+  send_request(api_target("/containers/json?all=1"),
+               [this](unsigned status, const std::string& response) {
+                 if (status != 200) {
+                   return on_connection_lost(parse_error_message(response));
+                 }
+                 handle_container_list(response);
+               });
 }
 
 void DockerCollector::Impl::handle_container_list(const std::string& response) {
@@ -223,9 +226,6 @@ void DockerCollector::Impl::inspect_next() {
   to_inspect.pop_front();
   send_request(api_target(fmt::format("/containers/{}/json", id)),
                [this, id](unsigned status, const std::string& response) {
-                 if (status == 0) {
-                   return on_connection_lost(response);
-                 }
                  // Any status other than 200 means that the container has been or is being removed.
                  if (const auto details = parse_inspection(response, options.selector);
                      status == 200 && details) {

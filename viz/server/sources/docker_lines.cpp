@@ -95,22 +95,23 @@ std::uint64_t hash_line(const DockerLine& line) {
 
 }  // namespace
 
-std::string DockerLogParser::feed(std::string_view bytes, std::vector<DockerLine>& out) {
+std::expected<void, std::string> DockerLogParser::feed(std::string_view bytes,
+                                                       std::vector<DockerLine>& out) {
   buffer_ += bytes;
   return tty_ ? parse_raw(out) : parse_frames(out);
 }
 
-std::string DockerLogParser::parse_frames(std::vector<DockerLine>& out) {
+std::expected<void, std::string> DockerLogParser::parse_frames(std::vector<DockerLine>& out) {
   std::string_view input = buffer_;
-  std::string error;
-  while (error.empty() && input.size() >= header_bytes) {
+  while (input.size() >= header_bytes) {
     const auto type = static_cast<FrameType>(input[0]);
     const std::size_t length = payload_length(input);
     if (type > FrameType::system_error || input.substr(1, 3) != std::string_view("\0\0\0", 3)) {
-      return "invalid frame in the container's log";
+      return std::unexpected("invalid frame in the container's log");
     }
     if (length > frame_bytes_max) {
-      return fmt::format("a frame of {} bytes exceeds the limit of {}", length, frame_bytes_max);
+      return std::unexpected(
+          fmt::format("a frame of {} bytes exceeds the limit of {}", length, frame_bytes_max));
     }
     if (input.size() < header_bytes + length) {
       break;
@@ -118,22 +119,28 @@ std::string DockerLogParser::parse_frames(std::vector<DockerLine>& out) {
     const std::string_view payload = input.substr(header_bytes, length);
     input.remove_prefix(header_bytes + length);
     if (type == FrameType::system_error) {
-      error = "the engine reported: " + std::string(payload);
-      strip_line_end(error);
-    } else if (!payload.empty()) {
-      error = parse_chunk(type == FrameType::standard_error ? "stderr" : "stdout", payload, out);
+      std::string message = "the engine reported: " + std::string(payload);
+      strip_line_end(message);
+      return std::unexpected(message);
+    }
+    if (payload.empty()) {
+      continue;
+    }
+    const std::string stream = type == FrameType::standard_error ? "stderr" : "stdout";
+    if (auto parsed = parse_chunk(stream, payload, out); !parsed) {
+      return parsed;
     }
   }
   buffer_.erase(0, buffer_.size() - input.size());
-  return error;
+  return {};
 }
 
-std::string DockerLogParser::parse_chunk(const std::string& stream,
-                                         std::string_view chunk,
-                                         std::vector<DockerLine>& out) {
+std::expected<void, std::string> DockerLogParser::parse_chunk(const std::string& stream,
+                                                              std::string_view chunk,
+                                                              std::vector<DockerLine>& out) {
   std::optional<DockerLine> parsed = parse_timestamped_line(chunk);
   if (!parsed) {
-    return "a line of the container's log has no timestamp";
+    return std::unexpected("a line of the container's log has no timestamp");
   }
   parsed->stream = stream;
   add_chunk(*std::move(parsed), out);
@@ -182,10 +189,9 @@ void DockerLogParser::add_raw_line(DockerLine line, std::vector<DockerLine>& out
   }
 }
 
-std::string DockerLogParser::parse_raw(std::vector<DockerLine>& out) {
+std::expected<void, std::string> DockerLogParser::parse_raw(std::vector<DockerLine>& out) {
   std::string_view input = buffer_;
-  std::string error;
-  while (error.empty()) {
+  for (;;) {
     const std::size_t end = input.find('\n');
     const bool too_long = input.size() > line_bytes_max && end > line_bytes_max;
     if (end == std::string_view::npos && !too_long) {
@@ -196,15 +202,14 @@ std::string DockerLogParser::parse_raw(std::vector<DockerLine>& out) {
     if (!is_truncated_remainder) {
       std::optional<DockerLine> line = parse_timestamped_line(input.substr(0, size));
       if (!line) {
-        error = "a line of the container's log has no timestamp";
-        break;
+        return std::unexpected("a line of the container's log has no timestamp");
       }
       add_raw_line(*std::move(line), out);
     }
     input.remove_prefix(size);
   }
   buffer_.erase(0, buffer_.size() - input.size());
-  return error;
+  return {};
 }
 
 void DockerLogParser::finish(std::vector<DockerLine>& out) {

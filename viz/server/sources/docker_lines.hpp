@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <expected>
 #include <map>
 #include <string>
 #include <string_view>
@@ -44,22 +45,21 @@ class DockerLogParser {
   // frames.
   explicit DockerLogParser(bool tty) : tty_(tty) {}
 
-  // Parses the next bytes of the response body and appends the completed lines to `out`. Returns an
-  // empty string on success. Otherwise returns an error message, and the parser must not be fed
-  // again.
-  std::string feed(std::string_view bytes, std::vector<DockerLine>& out);
+  // Parses the next bytes of the response body and appends the completed lines to `out`. After an
+  // error, the parser must not be fed again.
+  std::expected<void, std::string> feed(std::string_view bytes, std::vector<DockerLine>& out);
   // Appends any buffered lines that lack a final newline to `out`. Call it when the container has
   // exited.
   void finish(std::vector<DockerLine>& out);
 
  private:
-  std::string parse_frames(std::vector<DockerLine>& out);
-  std::string parse_chunk(const std::string& stream,
-                          std::string_view chunk,
-                          std::vector<DockerLine>& out);
+  std::expected<void, std::string> parse_frames(std::vector<DockerLine>& out);
+  std::expected<void, std::string> parse_chunk(const std::string& stream,
+                                               std::string_view chunk,
+                                               std::vector<DockerLine>& out);
   void add_chunk(DockerLine chunk, std::vector<DockerLine>& out);
   void add_raw_line(DockerLine line, std::vector<DockerLine>& out);
-  std::string parse_raw(std::vector<DockerLine>& out);
+  std::expected<void, std::string> parse_raw(std::vector<DockerLine>& out);
 
   bool tty_;
   std::string buffer_;

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <expected>
 #include <utility>
 
 // The part of DockerCollector that reads the containers' logs and delivers their lines.
@@ -55,8 +56,10 @@ void DockerCollector::Impl::open_log(const std::string& id) {
       http::UnixGetHandlers{
           .on_bytes = [this, id](unsigned status,
                                  std::string_view bytes) { on_log_data(id, status, bytes); },
-          .on_end = [this, id](unsigned status,
-                               const std::string& error) { on_log_end(id, status, error); }});
+          .on_end =
+              [this, id](unsigned status, const std::expected<void, std::string>& outcome) {
+                on_log_end(id, status, outcome.has_value());
+              }});
 }
 
 void DockerCollector::Impl::on_log_data(const std::string& id,
@@ -71,10 +74,10 @@ void DockerCollector::Impl::on_log_data(const std::string& id,
     return;
   }
   std::vector<DockerLine> lines;
-  const std::string error = container.parser->feed(bytes, lines);
+  const auto parsed = container.parser->feed(bytes, lines);
   enqueue_lines(id, lines);
-  if (!error.empty()) {
-    report_log_error(id, container, error);
+  if (!parsed) {
+    report_log_error(id, container, parsed.error());
     container.log_stream.reset();
     container.parser.reset();
     merger.close(id);
@@ -100,14 +103,12 @@ void DockerCollector::Impl::enqueue_lines(const std::string& id,
   }
 }
 
-void DockerCollector::Impl::on_log_end(const std::string& id,
-                                       unsigned status,
-                                       const std::string& error) {
+void DockerCollector::Impl::on_log_end(const std::string& id, unsigned status, bool is_complete) {
   TrackedContainer& container = containers[id];
   const std::string error_body = std::move(container.error_body);
   container.log_stream.reset();
   merger.close(id);
-  if (status == 200 && error.empty()) {
+  if (status == 200 && is_complete) {
     // An unterminated last line stays in the parser until a sync confirms that the container has
     // exited.
     container.at_eof = true;

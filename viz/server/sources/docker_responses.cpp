@@ -93,34 +93,31 @@ std::string to_string(const DockerVersion& version) {
   return fmt::format("{}.{}", version.major, version.minor);
 }
 
-NegotiatedVersion negotiate_version(std::string_view response) {
+std::expected<DockerVersion, std::string> negotiate_version(std::string_view response) {
   json::monotonic_resource storage;
   const std::optional<json::value> value = parse_json(response, &storage);
   const json::object* root = value ? value->if_object() : nullptr;
   const std::optional<DockerVersion> daemon_max =
       root == nullptr ? std::nullopt : parse_version(get_string(*root, "ApiVersion"));
   if (!daemon_max) {
-    return {.version = {}, .error = "its response to /version has no ApiVersion"};
+    return std::unexpected("its response to /version has no ApiVersion");
   }
   const DockerVersion daemon_min =
       parse_version(get_string(*root, "MinAPIVersion")).value_or(DockerVersion{});
   const DockerVersion chosen = std::min(version_max, *daemon_max);
   if (chosen < version_min) {
-    return {
-        .version = {},
-        .error = fmt::format(
-            "it supports API versions up to {}, but vizor requires at least {}; use a newer engine",
-            to_string(*daemon_max),
-            to_string(version_min))};
+    return std::unexpected(fmt::format(
+        "it supports API versions up to {}, but vizor requires at least {}; use a newer engine",
+        to_string(*daemon_max),
+        to_string(version_min)));
   }
   if (chosen < daemon_min) {
-    return {.version = {},
-            .error = fmt::format("it requires at least API version {}, but vizor supports only up "
-                                 "to {}; use a newer graftd",
-                                 to_string(daemon_min),
-                                 to_string(version_max))};
+    return std::unexpected(fmt::format(
+        "it requires at least API version {}, but vizor supports only up to {}; use a newer graftd",
+        to_string(daemon_min),
+        to_string(version_max)));
   }
-  return {.version = chosen, .error = {}};
+  return chosen;
 }
 
 std::optional<std::vector<ListedContainer>> parse_container_list(std::string_view response) {

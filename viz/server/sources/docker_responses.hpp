@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <expected>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -21,17 +22,10 @@ struct DockerVersion {
 // Formats `version` as "MAJOR.MINOR", for example "1.44".
 std::string to_string(const DockerVersion& version);
 
-// The result of negotiate_version(): the Docker API version to use in requests, or the reason why
-// there is none.
-struct NegotiatedVersion {
-  DockerVersion version;  // Valid only if `error` is empty.
-  std::string error;
-};
-
 // Returns the highest API version that both vizor and the Docker daemon support, given the body of
-// the daemon's response to GET /version. Sets `error` if the response is invalid or there is no
-// common version.
-NegotiatedVersion negotiate_version(std::string_view response);
+// the daemon's response to GET /version. Returns an error message if the response is invalid or
+// there is no common version.
+std::expected<DockerVersion, std::string> negotiate_version(std::string_view response);
 
 // Selects the containers whose logs vizor follows.
 struct ContainerSelector {

@@ -70,8 +70,8 @@ struct DockerCollector::Impl : std::enable_shared_from_this<Impl> {
   // schedules connect() with exponential backoff.
   void on_connection_lost(const std::string& error);
   // Sends a GET request for `target` to the daemon, canceling any earlier send_request(). `done`
-  // receives the HTTP status and body, or status 0 and an error message if there was no complete
-  // response.
+  // receives the status and body. If there is no complete response, the connection counts as lost
+  // instead.
   void send_request(const std::string& target,
                     std::function<void(unsigned status, std::string body)> done);
   // Returns `path` prefixed with the negotiated API version, for example "/v1.44/events".
@@ -106,9 +106,9 @@ struct DockerCollector::Impl : std::enable_shared_from_this<Impl> {
   // lines. Pauses the stream if its queue is full.
   void on_log_data(const std::string& id, unsigned status, std::string_view bytes);
   // Handles the end of the log stream of container `id` and, unless the container is gone,
-  // schedules reopening it. `status` is the HTTP status, or 0 if none was received. `error` is
-  // empty if the response was complete.
-  void on_log_end(const std::string& id, unsigned status, const std::string& error);
+  // schedules reopening it. `status` is the HTTP status, or 0 if none was received. `is_complete`
+  // is true if the whole response has arrived.
+  void on_log_end(const std::string& id, unsigned status, bool is_complete);
   // Schedules the reopening of the container's log after the log ended or failed: immediately the
   // first time, then with exponential backoff.
   void schedule_log_retry(TrackedContainer& container);

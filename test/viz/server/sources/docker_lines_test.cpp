@@ -33,7 +33,7 @@ std::vector<DockerLine> parse_in_chunks(bool tty,
   DockerLogParser parser(tty);
   std::vector<DockerLine> lines;
   for (std::size_t at = 0; at < bytes.size(); at += chunk_size) {
-    CHECK(parser.feed(std::string_view(bytes).substr(at, chunk_size), lines).empty());
+    CHECK(parser.feed(std::string_view(bytes).substr(at, chunk_size), lines).has_value());
   }
   return lines;
 }
@@ -97,12 +97,12 @@ TEST_CASE("the fragments of a long line are reassembled") {
 TEST_CASE("an unterminated line is emitted before a line with a new timestamp, or by finish()") {
   DockerLogParser parser(false);
   std::vector<DockerLine> lines;
-  CHECK(parser.feed(docker_frame(1, start_ns, "killed in mid-se"), lines).empty());
+  CHECK(parser.feed(docker_frame(1, start_ns, "killed in mid-se"), lines).has_value());
   CHECK(lines.empty());
-  CHECK(parser.feed(docker_frame(1, start_ns + 9, "up again\n"), lines).empty());
+  CHECK(parser.feed(docker_frame(1, start_ns + 9, "up again\n"), lines).has_value());
   CHECK(texts(lines) == std::vector<std::string>{"stdout killed in mid-se", "stdout up again"});
   lines.clear();
-  CHECK(parser.feed(docker_frame(2, start_ns + 10, "last words"), lines).empty());
+  CHECK(parser.feed(docker_frame(2, start_ns + 10, "last words"), lines).has_value());
   parser.finish(lines);
   CHECK(texts(lines) == std::vector<std::string>{"stderr last words"});
 }
@@ -111,7 +111,7 @@ TEST_CASE("an invalid log stream fails with a descriptive error") {
   const auto error_for = [](const std::string& bytes) {
     DockerLogParser parser(false);
     std::vector<DockerLine> lines;
-    return parser.feed(bytes, lines);
+    return parser.feed(bytes, lines).error_or("");
   };
   CHECK(error_for("HTTP/1.1 200 OK\r\n") == "invalid frame in the container's log");
   CHECK(error_for(std::string("\x01\0\0\0\x7f\xff\xff\xff", 8)).find("exceeds the limit") !=
@@ -126,9 +126,9 @@ TEST_CASE("an overlong line is truncated at the limit") {
   std::vector<DockerLine> lines;
   const std::string chunk(16384, 'x');
   for (std::size_t i = 0; i < 100; ++i) {
-    CHECK(parser.feed(docker_frame(1, start_ns, chunk), lines).empty());
+    CHECK(parser.feed(docker_frame(1, start_ns, chunk), lines).has_value());
   }
-  CHECK(parser.feed(docker_frame(1, start_ns, "end\n"), lines).empty());
+  CHECK(parser.feed(docker_frame(1, start_ns, "end\n"), lines).has_value());
   REQUIRE(lines.size() == 1);
   CHECK(lines[0].text.size() == DockerLogParser::line_bytes_max);
 }
@@ -141,7 +141,7 @@ TEST_CASE("with a TTY, lines have no frames and end with CRLF") {
     DockerLogParser parser(true);
     std::vector<DockerLine> lines;
     for (std::size_t at = 0; at < bytes.size(); at += size) {
-      CHECK(parser.feed(std::string_view(bytes).substr(at, size), lines).empty());
+      CHECK(parser.feed(std::string_view(bytes).substr(at, size), lines).has_value());
     }
     CHECK(texts(lines) == std::vector<std::string>{"stdout hello", "stdout ^Cbye"});
     parser.finish(lines);

@@ -41,22 +41,21 @@ TEST_CASE("the newest API version that both sides support is chosen") {
                                                          VersionCase{"1.41", "1.12", "1.41"},
                                                          VersionCase{"1.52", "1.44", "1.52"},
                                                          VersionCase{"1.55", "1.40", "1.52"}}) {
-    const NegotiatedVersion negotiated =
-        negotiate_version(version_response(max_version, min_version));
-    CHECK(negotiated.error.empty());
-    CHECK(sources::to_string(negotiated.version) == chosen);
+    const auto negotiated = negotiate_version(version_response(max_version, min_version));
+    REQUIRE(negotiated.has_value());
+    CHECK(sources::to_string(*negotiated) == chosen);
   }
 }
 
 TEST_CASE("the error for a daemon that is too old or too new includes both versions") {
-  const std::string too_old = negotiate_version(version_response("1.23", "1.12")).error;
+  const std::string too_old = negotiate_version(version_response("1.23", "1.12")).error();
   CHECK(too_old.find("1.23") != std::string::npos);
   CHECK(too_old.find("1.24") != std::string::npos);
-  const std::string too_new = negotiate_version(version_response("1.70", "1.60")).error;
+  const std::string too_new = negotiate_version(version_response("1.70", "1.60")).error();
   CHECK(too_new.find("1.60") != std::string::npos);
   CHECK(too_new.find("1.52") != std::string::npos);
   for (const char* response : {"", "[]", "{}", R"({"ApiVersion":17})", R"({"ApiVersion":"x.y"})"}) {
-    CHECK_FALSE(negotiate_version(response).error.empty());
+    CHECK_FALSE(negotiate_version(response).has_value());
   }
 }
 
