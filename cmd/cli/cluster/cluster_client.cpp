@@ -190,16 +190,15 @@ CallResult ClusterClient::call(const std::string& method,
   std::size_t first_endpoint = 0;
   if (session_id_.empty()) {
     CallResult opened = open_session();
-    auto* response = std::get_if<http::Response>(&opened);
-    if (response == nullptr) {
+    if (!opened) {
       return opened;
     }
     first_endpoint = last_endpoint_;  // A hung endpoint must not delay the call twice.
     // A user without write permission gets no session, but may send a transaction that only reads.
-    if (response->status != 201) {
+    if (opened->status != 201) {
       return call_until(deadline, request, RequestKind::write, first_endpoint);
     }
-    session_id_ = std::move(response->body);
+    session_id_ = std::move(opened->body);
   }
   request.headers.emplace_back("idempotency-key", fmt::format("{}:{}", session_id_, ++sequence_));
   return call_until(deadline, request, kind, first_endpoint);
@@ -234,19 +233,19 @@ CallResult ClusterClient::call_until(Instant deadline,
         // A rejection applies only to this attempt, so an earlier attempt may still have been
         // applied. The exception is 412 (condition failed), which is the outcome of the
         // deduplicated write itself.
-        const bool rejected_after_unknown =
-            unknown_outcome && result->status >= 400 && result->status != 412;
-        return rejected_after_unknown ? CallResult(OutcomeUnknown{message})
-                                      : CallResult(*std::move(result));
+        if (unknown_outcome && result->status >= 400 && result->status != 412) {
+          return std::unexpected(CallError{CallError::Kind::outcome_unknown, message});
+        }
+        return *std::move(result);
       }
       if (outcome == AttemptOutcome::unknown && kind != RequestKind::read) {
         unknown_outcome = message;
       }
       if (unknown_outcome && (kind == RequestKind::write || env_.now() >= deadline)) {
-        return OutcomeUnknown{*unknown_outcome};
+        return std::unexpected(CallError{CallError::Kind::outcome_unknown, *unknown_outcome});
       }
       if (env_.now() >= deadline || (all_errors_permanent && endpoints_left == 0)) {
-        return Unavailable{errors.text()};
+        return std::unexpected(CallError{CallError::Kind::unavailable, errors.text()});
       }
     }
     env_.sleep(retry_delay);

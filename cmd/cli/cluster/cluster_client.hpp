@@ -4,10 +4,10 @@
 #include "core/text/host_port.hpp"
 #include "net/http/client.hpp"
 
+#include <cstdint>
 #include <expected>
 #include <functional>
 #include <string>
-#include <variant>
 #include <vector>
 
 namespace graftd::cli {
@@ -19,21 +19,25 @@ namespace graftd::cli {
 //                     first one opens the client's session.
 enum class RequestKind : std::uint8_t { read, write, idempotent_write };
 
-// The result of a request that no node completed: every endpoint was unreachable, failed, or was
-// temporarily unable to serve it. A request sent as a write was certainly not applied.
-struct Unavailable {
-  std::string message;  // The last error of each endpoint, one per line.
-};
+// Why no node has given a final response to a request.
+struct CallError {
+  enum class Kind : std::uint8_t {
+    // Every endpoint was unreachable, failed, or was temporarily unable to serve the request. A
+    // request sent as a write was certainly not applied.
+    unavailable,
+    // A write may have been applied, or may still be applied later, for example because the
+    // connection broke before the response arrived.
+    outcome_unknown,
+  };
 
-// The result of a write that may have been applied, or may still be applied later, for example
-// because the connection broke before the response arrived.
-struct OutcomeUnknown {
-  std::string message;  // The endpoint and the error that left the outcome open.
+  Kind kind = Kind::unavailable;
+  // The last error of each endpoint, one per line, or the error that has left the outcome open.
+  std::string message;
 };
 
 // The result of ClusterClient::call() after all retries: a node's final response, which may have an
 // error status, or the reason why there is none.
-using CallResult = std::variant<http::Response, Unavailable, OutcomeUnknown>;
+using CallResult = std::expected<http::Response, CallError>;
 // The result of one HTTP request to one endpoint: a response of any status, or a transport error.
 using HttpResult = std::expected<http::Response, http::ClientError>;
 
@@ -63,9 +67,9 @@ class ClusterClient {
   ClusterClient(std::vector<HostPort> endpoints, Duration timeout, ClientEnv env);
 
   // Sends a request to the cluster, retrying as far as `kind` allows. Returns a node's final
-  // response, which may have an error status; OutcomeUnknown if a write may have been applied; or
-  // else Unavailable. `path` and `query` must be percent-encoded. `query` is empty or has a form
-  // such as "level=local", and a `timeout=` parameter is appended to it.
+  // response, which may have an error status. The outcome of a RequestKind::read is never unknown.
+  // `path` and `query` must be percent-encoded. `query` is empty or has a form such as
+  // "level=local", and a `timeout=` parameter is appended to it.
   CallResult call(const std::string& method,
                   const std::string& path,
                   const std::string& query,
@@ -73,8 +77,8 @@ class ClusterClient {
                   RequestKind kind,
                   const http::Headers& headers = {});
 
-  // Opens a new session. Returns a response with status 201 whose body is the session's ID, a
-  // node's error response, or Unavailable.
+  // Opens a new session. Returns a response with status 201 whose body is the session's ID, or
+  // a node's error response. The outcome is never unknown.
   CallResult open_session();
 
   // Sends one GET request to `endpoint`, without retries, and waits up to the client's timeout.

@@ -82,10 +82,23 @@ CallResult send_request(ScriptedCluster& script, RequestKind effect) {
   return client.call("PUT", "/x", "", "", effect);
 }
 
+bool is_unknown(const CallResult& result) {
+  return !result && result.error().kind == CallError::Kind::outcome_unknown;
+}
+
+bool is_unavailable(const CallResult& result) {
+  return !result && result.error().kind == CallError::Kind::unavailable;
+}
+
+std::string unavailable_message(const CallResult& result) {
+  REQUIRE(is_unavailable(result));
+  return result.error().message;
+}
+
 TEST_CASE("a request that was definitely not applied is retried on the next endpoint") {
   ScriptedCluster script{
       .steps = {{transport_error(false)}, {node_response(503)}, {node_response(200)}}};
-  CHECK(std::get<http::Response>(send_request(script, RequestKind::write)).status == 200);
+  CHECK(send_request(script, RequestKind::write).value().status == 200);
   CHECK(script.requests == std::vector<std::string>{"a PUT /x", "b PUT /x", "c PUT /x"});
 }
 
@@ -96,10 +109,10 @@ TEST_CASE("after an unknown outcome, a read is retried and a write is not") {
                                       proxy_response(200),
                                       proxy_response(502)}) {
     ScriptedCluster script{.steps = {{ambiguous}, {node_response(200)}}};
-    CHECK(std::holds_alternative<OutcomeUnknown>(send_request(script, RequestKind::write)));
+    CHECK(is_unknown(send_request(script, RequestKind::write)));
     CHECK(script.requests.size() == 1);
     ScriptedCluster read_script{.steps = {{ambiguous}, {node_response(200)}}};
-    CHECK(std::holds_alternative<http::Response>(send_request(read_script, RequestKind::read)));
+    CHECK(send_request(read_script, RequestKind::read).has_value());
   }
 }
 
@@ -114,8 +127,7 @@ TEST_CASE("K1: an idempotent write with an unknown outcome is retried with the s
                                      {node_response(503)},
                                      {ambiguous},
                                      {node_response(200)}}};
-    CHECK(std::get<http::Response>(send_request(script, RequestKind::idempotent_write)).status ==
-          200);
+    CHECK(send_request(script, RequestKind::idempotent_write).value().status == 200);
     CHECK(script.idempotency_keys == std::vector<std::string>(5, "me:1"));
   }
 }
@@ -123,62 +135,59 @@ TEST_CASE("K1: an idempotent write with an unknown outcome is retried with the s
 TEST_CASE("an idempotent write reports an unknown outcome only at the timeout") {
   ScriptedCluster script{.steps = {{transport_error(true)}, {transport_error(false)}}};
   const CallResult result = send_request(script, RequestKind::idempotent_write);
-  CHECK(std::get<OutcomeUnknown>(result).message == "a:1: gone");
+  REQUIRE(is_unknown(result));
+  CHECK(result.error().message == "a:1: gone");
   CHECK(script.now.time_since_epoch() >= 3s);
   CHECK(script.now.time_since_epoch() < 3100ms);
 }
 
 TEST_CASE("K3: a rejection after an ambiguous attempt leaves the outcome unknown") {
   ScriptedCluster script{.steps = {{transport_error(true)}, {node_response(409)}}};
-  CHECK(
-      std::holds_alternative<OutcomeUnknown>(send_request(script, RequestKind::idempotent_write)));
+  CHECK(is_unknown(send_request(script, RequestKind::idempotent_write)));
   ScriptedCluster first_attempt{.steps = {{node_response(503)}, {node_response(409)}}};
-  CHECK(
-      std::get<http::Response>(send_request(first_attempt, RequestKind::idempotent_write)).status ==
-      409);
+  CHECK(send_request(first_attempt, RequestKind::idempotent_write).value().status == 409);
 }
 
 TEST_CASE("only idempotent writes have an idempotency key, and each has its own") {
   ScriptedCluster script{.steps = {{node_response(200)}}};
   ClusterClient client(three_endpoints, 3s, script.env());
-  client.call("PUT", "/x", "", "", RequestKind::idempotent_write);
-  client.call("GET", "/x", "", "", RequestKind::read);
-  client.call("POST", "/x", "", "", RequestKind::write);
-  client.call("PUT", "/x", "", "", RequestKind::idempotent_write);
+  CHECK(client.call("PUT", "/x", "", "", RequestKind::idempotent_write).has_value());
+  CHECK(client.call("GET", "/x", "", "", RequestKind::read).has_value());
+  CHECK(client.call("POST", "/x", "", "", RequestKind::write).has_value());
+  CHECK(client.call("PUT", "/x", "", "", RequestKind::idempotent_write).has_value());
   CHECK(script.idempotency_keys == std::vector<std::string>{"me:1", "", "", "me:2"});
 }
 
 TEST_CASE("the first idempotent write goes to the endpoint that opened the session") {
   ScriptedCluster script{.steps = {{node_response(200)}},
                          .sessions = {transport_error(true), node_response(201, "me")}};
-  send_request(script, RequestKind::idempotent_write);
+  CHECK(send_request(script, RequestKind::idempotent_write).has_value());
   CHECK(script.requests == std::vector<std::string>{"b PUT /x"});
 }
 
 TEST_CASE("K1: if a session is refused, a write with an unknown outcome is not retried") {
   ScriptedCluster script{.steps = {{transport_error(true)}, {node_response(200)}},
                          .sessions = {node_response(403)}};
-  CHECK(
-      std::holds_alternative<OutcomeUnknown>(send_request(script, RequestKind::idempotent_write)));
+  CHECK(is_unknown(send_request(script, RequestKind::idempotent_write)));
   CHECK(script.idempotency_keys == std::vector<std::string>{""});
 }
 
 TEST_CASE("a write is not sent if no node opens a session") {
   ScriptedCluster script{.steps = {{node_response(200)}}, .sessions = {transport_error(true)}};
-  CHECK(std::holds_alternative<Unavailable>(send_request(script, RequestKind::idempotent_write)));
+  CHECK(is_unavailable(send_request(script, RequestKind::idempotent_write)));
   CHECK(script.requests.empty());
 }
 
 TEST_CASE("a node's 400, 404 or 409 response is returned to the caller") {
   for (const unsigned code : {400U, 404U, 409U}) {
     ScriptedCluster script{.steps = {{node_response(code)}}};
-    CHECK(std::get<http::Response>(send_request(script, RequestKind::write)).status == code);
+    CHECK(send_request(script, RequestKind::write).value().status == code);
   }
 }
 
 TEST_CASE("overloaded endpoints are retried until the timeout") {
   ScriptedCluster script{.steps = {{node_response(429)}}};
-  CHECK(std::holds_alternative<Unavailable>(send_request(script, RequestKind::write)));
+  CHECK(is_unavailable(send_request(script, RequestKind::write)));
   CHECK(script.now.time_since_epoch() >= 3s);
   CHECK(script.now.time_since_epoch() < 3100ms);
   CHECK(script.requests.size() > 30);
@@ -187,16 +196,16 @@ TEST_CASE("overloaded endpoints are retried until the timeout") {
 TEST_CASE("a node that is still starting is retried until it responds") {
   ScriptedCluster script{.steps = std::deque<ScriptedCluster::Step>(60, {transport_error(false)})};
   script.steps.push_back({node_response(200)});
-  CHECK(std::get<http::Response>(send_request(script, RequestKind::write)).status == 200);
+  CHECK(send_request(script, RequestKind::write).value().status == 200);
 }
 
 TEST_CASE("when no endpoint responds, the error lists each endpoint's failure") {
   ScriptedCluster script{.steps = {{transport_error(false)}}};
-  CHECK(std::get<Unavailable>(send_request(script, RequestKind::write)).message ==
+  CHECK(unavailable_message(send_request(script, RequestKind::write)) ==
         "\n  a:1: gone\n  b:2: gone\n  c:3: gone");
   CHECK(script.now.time_since_epoch() >= 3s);
   ScriptedCluster slow{.steps = {{transport_error(false), 3s}}};
-  CHECK(std::get<Unavailable>(send_request(slow, RequestKind::write)).message ==
+  CHECK(unavailable_message(send_request(slow, RequestKind::write)) ==
         "\n  a:1: gone\n  b:2: not tried before the timeout"
         "\n  c:3: not tried before the timeout");
 }
@@ -206,8 +215,7 @@ TEST_CASE("a proxy's error is reported even if a later retry runs into the timeo
                                    {proxy_response(502)},
                                    {proxy_response(502)},
                                    {transport_error(true), 3s}}};
-  const std::string message =
-      std::get<Unavailable>(send_request(script, RequestKind::read)).message;
+  const std::string message = unavailable_message(send_request(script, RequestKind::read));
   CHECK(message.starts_with(
       "\n  a:1: not a graftd node, or a proxy that cannot reach one: HTTP 502"));
 }
@@ -216,10 +224,10 @@ TEST_CASE("only a response from a graftd node is returned to the caller") {
   for (const unsigned code : {200U, 204U, 301U, 401U, 404U, 429U, 500U, 502U, 503U}) {
     CAPTURE(code);
     ScriptedCluster read_script{.steps = {{proxy_response(code)}, {node_response(404)}}};
-    CHECK(std::get<http::Response>(send_request(read_script, RequestKind::read)).status == 404);
+    CHECK(send_request(read_script, RequestKind::read).value().status == 404);
     CHECK(read_script.requests.size() == 2);
     ScriptedCluster proxy_only{.steps = {{proxy_response(code, "<html>")}}};
-    CHECK(std::holds_alternative<Unavailable>(send_request(proxy_only, RequestKind::read)));
+    CHECK(is_unavailable(send_request(proxy_only, RequestKind::read)));
   }
   // A proxy that responds with 3xx or 4xx has not forwarded the request. After any other status, a
   // node may have applied the write.
@@ -231,8 +239,7 @@ TEST_CASE("only a response from a graftd node is returned to the caller") {
     const bool forwarded = row.second;
     CAPTURE(code);
     ScriptedCluster script{.steps = {{proxy_response(code)}}};
-    CHECK(std::holds_alternative<OutcomeUnknown>(send_request(script, RequestKind::write)) ==
-          forwarded);
+    CHECK(is_unknown(send_request(script, RequestKind::write)) == forwarded);
   }
 }
 
@@ -240,7 +247,7 @@ TEST_CASE("each endpoint gets a fair share of the time that is left") {
   ScriptedCluster script{.steps = {{transport_error(false), 1s},
                                    {transport_error(false), 200ms},
                                    {node_response(200)}}};
-  send_request(script, RequestKind::read);
+  CHECK(send_request(script, RequestKind::read).has_value());
   CHECK(script.timeouts == std::vector<Duration>{1s, 1s, 1800ms});
 }
 
