@@ -190,7 +190,8 @@ class PermissionMatrix(unittest.TestCase):
 
     def test_http_routes_require_the_documented_permissions(self):
         required = {"GET /chaos": "chaos", "DELETE /chaos": "chaos", "POST /chaos/damage": "admin",
-                    "PUT /chaos/links/{id}": "chaos", "DELETE /chaos/links/{id}": "chaos"}
+                    "PUT /chaos/links/{id}": "chaos", "DELETE /chaos/links/{id}": "chaos",
+                    "PUT /chaos/clients/{id}": "chaos", "DELETE /chaos/clients/{id}": "chaos"}
         for path, methods in self.node.request("GET", "/openapi.json").json()["paths"].items():
             required |= {f"{method.upper()} {path}": entry["x-needs"] for method, entry in methods.items()}
         self.assertEqual(required, {row: documented_permission(row) for row in required})
