@@ -2,6 +2,7 @@
 
 #include "core/text/host_port.hpp"
 #include "net/encoding/text.hpp"
+#include "net/rest/route_request.hpp"
 
 #include <boost/json/basic_parser_impl.hpp>
 #include <fmt/format.h>
@@ -179,30 +180,30 @@ http::Response pair_too_large_error(const Limits& limits) {
                                       limits.settings.request_bytes_max.name));
 }
 
-std::variant<std::vector<kv::PutOp>, http::Response> parse_pairs(std::string_view body,
-                                                                 const Limits& limits) {
+std::expected<std::vector<kv::PutOp>, http::Response> parse_pairs(std::string_view body,
+                                                                  const Limits& limits) {
   body = net::skip_byte_order_mark(body);
   json::basic_parser<PairsHandler> parser(json::parse_options{}, limits);
   error_code ec;
   const std::size_t size = parser.write_some(false, body.data(), body.size(), ec);
   if (parser.handler().rejection) {
-    return *std::move(parser.handler().rejection);
+    return std::unexpected(*std::move(parser.handler().rejection));
   }
   if (ec || size != body.size()) {
     if (!net::is_text(body)) {
-      return http::bad_request(fmt::format("the body {}", net::not_text_error));
+      return reject(fmt::format("the body {}", net::not_text_error));
     }
-    return http::bad_request("the body is not valid JSON at byte " + std::to_string(size) +
-                             "; it must be an object of strings like {\"user\":\"kj\"}");
+    return reject("the body is not valid JSON at byte " + std::to_string(size) +
+                  "; it must be an object of strings like {\"user\":\"kj\"}");
   }
   std::vector<kv::PutOp> pairs = std::move(parser.handler().pairs);
   if (pairs.empty()) {
-    return http::bad_request(
+    return reject(
         "the object is empty; send key-value pairs to /key, or \"id\" and \"addr\" to add a "
         "member");
   }
   if (const std::optional<std::string> duplicate = find_duplicate_key(pairs)) {
-    return http::bad_request(
+    return reject(
         fmt::format("the key \"{:.1024}\" appears twice; nothing was written", *duplicate));
   }
   return pairs;
@@ -222,13 +223,13 @@ std::optional<std::string> normalize_address(std::string_view text) {
   return address ? std::optional(to_string(*address)) : std::nullopt;
 }
 
-std::variant<kv::JoinRequest, http::Response> parse_join_body(std::string_view body,
-                                                              const Limits& limits) {
+std::expected<kv::JoinRequest, http::Response> parse_join_body(std::string_view body,
+                                                               const Limits& limits) {
   auto parsed = parse_pairs(body, limits);
-  if (http::Response* error = std::get_if<http::Response>(&parsed)) {
-    return std::move(*error);
+  if (!parsed) {
+    return std::unexpected(std::move(parsed.error()));
   }
-  std::vector<kv::PutOp>& pairs = std::get<std::vector<kv::PutOp>>(parsed);
+  std::vector<kv::PutOp>& pairs = *parsed;
   const std::string id = extract_field(pairs, "id").value_or("");
   const std::optional<std::string> raft_address =
       normalize_address(extract_field(pairs, "addr").value_or(""));
@@ -236,26 +237,25 @@ std::variant<kv::JoinRequest, http::Response> parse_join_body(std::string_view b
   const std::optional<std::string> http_address = normalize_address(http_text);
   const std::string role = extract_field(pairs, "role").value_or("voter");
   if (!is_valid_node_id(id, limits)) {
-    return http::bad_request(
+    return reject(
         fmt::format("\"id\" must name the node: 1 to {} letters, digits, dots, dashes, underscores",
                     limits.node_id_bytes_max));
   }
   if (!raft_address) {
-    return http::bad_request(
-        "\"addr\" must be the node's peer address as host:port, like 10.0.0.1:12000");
+    return reject("\"addr\" must be the node's peer address as host:port, like 10.0.0.1:12000");
   }
   if (!http_text.empty() && !http_address) {
-    return http::bad_request("\"haddr\" must be the node's HTTP address as host:port");
+    return reject("\"haddr\" must be the node's HTTP address as host:port");
   }
   if (role != "voter" && role != "learner") {
-    return http::bad_request(
+    return reject(
         "\"role\" must be \"voter\" (the default) or \"learner\" (never promoted automatically)");
   }
   const auto unknown = std::find_if(
       pairs.begin(), pairs.end(), [](const kv::PutOp& pair) { return !pair.key.empty(); });
   if (unknown != pairs.end()) {
-    return http::bad_request(fmt::format(
-        "\"{}\" is not a valid field; valid fields: id, addr, haddr, role", unknown->key));
+    return reject(fmt::format("\"{}\" is not a valid field; valid fields: id, addr, haddr, role",
+                              unknown->key));
   }
   return kv::JoinRequest{.id = {id},
                          .raft_address = *raft_address,
@@ -264,25 +264,26 @@ std::variant<kv::JoinRequest, http::Response> parse_join_body(std::string_view b
                          .stay_learner = role == "learner"};
 }
 
-std::variant<kv::JoinRequest, http::Response> parse_add_member_body(std::string_view body,
-                                                                    const Limits& limits) {
-  auto parsed = parse_join_body(body, limits);
-  if (kv::JoinRequest* join = std::get_if<kv::JoinRequest>(&parsed)) {
+std::expected<kv::JoinRequest, http::Response> parse_add_member_body(std::string_view body,
+                                                                     const Limits& limits) {
+  auto join = parse_join_body(body, limits);
+  if (join) {
     join->add_only = true;
   }
-  return parsed;
+  return join;
 }
 
-std::optional<http::Response> check_content_encoding(const http::Request& request) {
+std::expected<void, http::Response> require_identity_encoding(const http::Request& request) {
   const auto is_encoding = [](const auto& field) {
     return field.first == "content-encoding" && field.second != "identity";
   };
-  return std::ranges::none_of(request.headers, is_encoding)
-             ? std::nullopt
-             : std::optional(http::json_error(415,
-                                              "unsupported_encoding",
-                                              "Content-Encoding is not supported; send the body "
-                                              "uncompressed, without that header"));
+  if (std::ranges::any_of(request.headers, is_encoding)) {
+    return std::unexpected(http::json_error(
+        415,
+        "unsupported_encoding",
+        "Content-Encoding is not supported; send the body uncompressed, without that header"));
+  }
+  return {};
 }
 
 }  // namespace graftd::rest

@@ -5,9 +5,8 @@
 #include "net/http/message.hpp"
 #include "net/rest/routes.hpp"
 
-#include <optional>
+#include <expected>
 #include <string_view>
-#include <variant>
 #include <vector>
 
 namespace graftd::rest {
@@ -18,25 +17,24 @@ http::Response pair_too_large_error(const Limits& limits);
 // Parses a JSON object of strings, {"k":"v",...}, into one put per pair. Stops at the first error
 // and returns the response for it: 413 if a key, a value or the number of pairs exceeds `limits`,
 // and 400 for malformed JSON, an empty object, an empty or duplicate key, or a non-string value.
-std::variant<std::vector<kv::PutOp>, http::Response> parse_pairs(std::string_view body,
-                                                                 const Limits& limits);
+std::expected<std::vector<kv::PutOp>, http::Response> parse_pairs(std::string_view body,
+                                                                  const Limits& limits);
 
 // Parses the body of POST /join, {"addr":"host:port","id":"node1"}, where "addr" is the Raft
 // address of the joining node. The optional fields are "haddr" (its HTTP address) and "role".
 // Returns a 400 or 413 response if the body is invalid.
-std::variant<kv::JoinRequest, http::Response> parse_join_body(std::string_view body,
-                                                              const Limits& limits);
+std::expected<kv::JoinRequest, http::Response> parse_join_body(std::string_view body,
+                                                               const Limits& limits);
 
 // Parses the body of POST /v1/members, which has the same fields as that of POST /join. Sets
 // `add_only`, so the request completes once the node is a member, even if it has not been started.
 // Returns a 400 or 413 response if the body is invalid.
-std::variant<kv::JoinRequest, http::Response> parse_add_member_body(std::string_view body,
-                                                                    const Limits& limits);
+std::expected<kv::JoinRequest, http::Response> parse_add_member_body(std::string_view body,
+                                                                     const Limits& limits);
 
-// Returns a 415 response if `request` has a Content-Encoding other than "identity", otherwise
-// nullopt. A compressed value would be stored as it is and returned to readers that do not know its
-// encoding.
-std::optional<http::Response> check_content_encoding(const http::Request& request);
+// Fails with a 415 response if `request` has a Content-Encoding other than "identity". A compressed
+// value would be stored as it is and returned to readers that do not know its encoding.
+std::expected<void, http::Response> require_identity_encoding(const http::Request& request);
 
 // Returns true if `text` consists of 1 to `limits.node_id_bytes_max` ASCII letters, digits, dots,
 // dashes and underscores, and does not begin with a dash.

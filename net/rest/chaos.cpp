@@ -47,13 +47,13 @@ class FieldReader {
  public:
   explicit FieldReader(const json::object& fields) : fields_(fields) {}
 
-  const std::string& error() const { return error_; }
+  const std::expected<void, std::string>& result() const { return result_; }
 
   bool has(std::string_view name) const { return fields_.contains(name); }
 
   void reject(std::string message) {
-    if (error_.empty()) {
-      error_ = std::move(message);
+    if (result_) {
+      result_ = std::unexpected(std::move(message));
     }
   }
 
@@ -133,7 +133,7 @@ class FieldReader {
   }
 
   const json::object& fields_;
-  std::string error_;
+  std::expected<void, std::string> result_;
 };
 
 void reject_unknown_fields(const json::object& fields, FieldReader& reader) {
@@ -279,8 +279,8 @@ std::expected<faults::ClientFault, std::string> parse_client_fault(std::string_v
   }
   const std::uint64_t seed = parse_fault_seed(reader, text);
   const std::optional<Duration> ttl = parse_fault_ttl(reader);
-  if (!reader.error().empty()) {
-    return std::unexpected(reader.error());
+  if (!reader.result()) {
+    return std::unexpected(reader.result().error());
   }
   return faults::ClientFault{*kind, seed, ttl};
 }
@@ -405,8 +405,8 @@ std::expected<peers::LinkFault, LinkFaultError> parse_link_fault(std::string_vie
   parse_effects(reader, fault);
   fault.ttl = parse_fault_ttl(reader);
   fault.seed = parse_fault_seed(reader, text);
-  if (!reader.error().empty()) {
-    return std::unexpected(LinkFaultError{reader.error()});
+  if (!reader.result()) {
+    return std::unexpected(LinkFaultError{reader.result().error()});
   }
   return fault;
 }

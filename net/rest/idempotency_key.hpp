@@ -2,16 +2,16 @@
 
 #include "net/rest/route_request.hpp"
 
+#include <expected>
 #include <optional>
 #include <utility>
-#include <variant>
 
 namespace graftd::rest {
 
 // Parses the request's `Idempotency-Key: SESSION:NUMBER` header into the session key that
 // deduplicates retries of a write. Returns nullopt if the header is absent, or a 400 response if it
 // is malformed or repeated.
-std::variant<std::optional<kv::SessionKey>, http::Response> parse_idempotency_key(
+std::expected<std::optional<kv::SessionKey>, http::Response> parse_idempotency_key(
     const RouteRequest& input);
 
 // Returns `write`, a put, delete or transaction request, with its `session` set from the
@@ -19,10 +19,10 @@ std::variant<std::optional<kv::SessionKey>, http::Response> parse_idempotency_ke
 template <class Write>
 ParseResult with_session(const RouteRequest& input, Write write) {
   auto session = parse_idempotency_key(input);
-  if (http::Response* error = std::get_if<http::Response>(&session)) {
-    return std::move(*error);
+  if (!session) {
+    return std::unexpected(std::move(session.error()));
   }
-  write.session = std::get<std::optional<kv::SessionKey>>(std::move(session));
+  write.session = *std::move(session);
   return write;
 }
 

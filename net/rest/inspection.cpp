@@ -1,6 +1,7 @@
 #include "net/rest/inspection.hpp"
 
 #include "core/text/json_writer.hpp"
+#include "core/text/number.hpp"
 #include "core/time/time_format.hpp"
 #include "net/encoding/base64.hpp"
 #include "net/encoding/json_text.hpp"
@@ -30,12 +31,15 @@ const std::string* find_name(const RouteRequest& input, std::string_view paramet
 
 ParseResult parse_inspection(const RouteRequest& input, kv::RangeRequest request) {
   request.limit = inspection_limit_default;
-  if (auto error = parse_read_options(input, request)) {
-    return *std::move(error);
+  if (auto applied = apply_read_options(input, request); !applied) {
+    return std::unexpected(std::move(applied.error()));
   }
-  if (const std::string* skip = find_parameter(input, "skip");
-      skip != nullptr && !parse_number(*skip, request.skipped, 0)) {
-    return http::bad_request("skip must be a number, 0 or more");
+  if (const std::string* skip = find_parameter(input, "skip")) {
+    const auto skipped = parse_number<std::uint64_t>(*skip);
+    if (!skipped) {
+      return reject("skip must be a number, 0 or more");
+    }
+    request.skipped = *skipped;
   }
   request.limit = std::min(request.limit, inspection_limit_max);
   return with_consistency(input, std::move(request));
@@ -144,8 +148,7 @@ ParseResult parse_history(const RouteRequest& input) {
   const std::string* key = find_name(input, "key");
   const std::string* prefix = find_name(input, "prefix");
   if ((key == nullptr) == (prefix == nullptr) || (key != nullptr && key->empty())) {
-    return http::bad_request(
-        "give either key=KEY or prefix=TEXT; an empty prefix= selects all keys");
+    return reject("give either key=KEY or prefix=TEXT; an empty prefix= selects all keys");
   }
   const kv::RangeMode mode =
       is_enabled(input.query, "deletes") ? kv::RangeMode::deletions : kv::RangeMode::changes;

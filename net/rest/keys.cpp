@@ -1,5 +1,6 @@
 #include "net/rest/keys.hpp"
 
+#include "core/text/number.hpp"
 #include "core/time/timestamp.hpp"
 #include "net/rest/body_parser.hpp"
 #include "net/rest/idempotency_key.hpp"
@@ -8,6 +9,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstdint>
 #include <optional>
 #include <string_view>
 #include <utility>
@@ -16,12 +18,8 @@ namespace graftd::rest {
 
 namespace {
 
-std::optional<http::Response> validate_key(const std::string& key) {
-  if (key.empty()) {
-    return http::bad_request("the key is missing; put it after the last '/', as in /key/user");
-  }
-  return std::nullopt;
-}
+constexpr std::string_view missing_key_message =
+    "the key is missing; put it after the last '/', as in /key/user";
 
 constexpr std::string_view if_match = "if-match";
 constexpr std::string_view if_none_match = "if-none-match";
@@ -55,7 +53,8 @@ std::optional<kv::Comparison> parse_precondition(const RouteRequest& input) {
   }
   etag = etag.substr(1, etag.size() - 2);
   condition.target = kv::CompareTarget::mod_revision;
-  return parse_number(etag, condition.number) ? std::optional(condition) : std::nullopt;
+  condition.number = parse_number<std::uint64_t>(etag).value_or(0);
+  return condition.number > 0 ? std::optional(condition) : std::nullopt;
 }
 
 // Builds a transaction that executes `writes` if the request has no precondition or the
@@ -65,7 +64,7 @@ ParseResult make_conditional_write(const RouteRequest& input, std::vector<kv::Op
   const std::optional<kv::Comparison> condition =
       has_precondition(input) ? parse_precondition(input) : std::nullopt;
   if (has_precondition(input) && !condition) {
-    return http::bad_request(
+    return reject(
         "a condition must be If-Match with a quoted revision (like \"7\") or *, or If-None-Match: "
         "*; nothing was written");
   }
@@ -81,55 +80,59 @@ ParseResult make_conditional_write(const RouteRequest& input, std::vector<kv::Op
 
 }  // namespace
 
-std::optional<http::Response> parse_read_options(const RouteRequest& input,
-                                                 kv::RangeRequest& request) {
-  const std::string* limit = find_parameter(input, "limit");
-  const std::string* revision = find_parameter(input, "revision");
-  if (limit != nullptr && !parse_number(*limit, request.limit)) {
-    return http::bad_request("limit must be a number, 1 or more");
+std::expected<void, http::Response> apply_read_options(const RouteRequest& input,
+                                                       kv::RangeRequest& request) {
+  if (const std::string* limit = find_parameter(input, "limit")) {
+    request.limit = parse_number<std::uint64_t>(*limit).value_or(0);
+    if (request.limit == 0) {
+      return reject("limit must be a number, 1 or more");
+    }
   }
-  if (revision != nullptr && !parse_number(*revision, request.revision.value)) {
-    return http::bad_request(
-        "revision must be 1 or more, such as the X-Graftd-Revision of an earlier response");
+  const std::string* revision = find_parameter(input, "revision");
+  if (revision != nullptr) {
+    request.revision = {parse_number<std::uint64_t>(*revision).value_or(0)};
+    if (request.revision == Revision{}) {
+      return reject(
+          "revision must be 1 or more, such as the X-Graftd-Revision of an earlier response");
+    }
   }
   if (const std::string* at = find_parameter(input, "at")) {
     const std::optional<std::int64_t> time_ns = parse_timestamp(*at);
     if (!time_ns || revision != nullptr) {
-      return http::bad_request(
+      return reject(
           "at must be a time such as 2026-12-29T14:05:00Z, and cannot be combined with revision");
     }
     request.at_time = WallInstant(Duration(*time_ns / 1000));
   }
   input.format.keys_only = is_enabled(input.query, "keys");
   request.keys_only = input.format.keys_only;
-  return std::nullopt;
+  return {};
 }
 
 ParseResult parse_put(const RouteRequest& input) {
   auto pairs = parse_pairs(input.http_request.body, input.limits);
-  if (http::Response* error = std::get_if<http::Response>(&pairs)) {
-    return std::move(*error);
+  if (!pairs) {
+    return std::unexpected(std::move(pairs.error()));
   }
-  return with_session(input, kv::PutRequest{std::move(std::get<std::vector<kv::PutOp>>(pairs))});
+  return with_session(input, kv::PutRequest{*std::move(pairs)});
 }
 
 ParseResult parse_put_raw(const RouteRequest& input) {
-  if (auto error = validate_key(input.path_param)) {
-    return *std::move(error);
+  if (input.path_param.empty()) {
+    return reject(missing_key_message);
   }
   // The part would become the whole value (RFC 9110 §14.5).
   if (input.http_request.header("content-range") != nullptr) {
-    return http::bad_request(
-        "Content-Range is not supported; send the whole value; nothing was written");
+    return reject("Content-Range is not supported; send the whole value; nothing was written");
   }
   if (input.path_param.size() + input.http_request.body.size() > input.limits.request_bytes_max) {
-    return pair_too_large_error(input.limits);
+    return std::unexpected(pair_too_large_error(input.limits));
   }
   auto lease_option = parse_lease_option(input);
-  if (http::Response* error = std::get_if<http::Response>(&lease_option)) {
-    return std::move(*error);
+  if (!lease_option) {
+    return std::unexpected(std::move(lease_option.error()));
   }
-  auto& [writes, lease] = std::get<LeaseOption>(lease_option);
+  auto& [writes, lease] = *lease_option;
   kv::PutOp op{input.path_param, input.http_request.body, lease};
   input.format.prev_kv = is_enabled(input.query, "prev");
   if (has_precondition(input) || lease != LeaseId{} || input.format.prev_kv) {
@@ -145,8 +148,8 @@ ParseResult parse_put_raw(const RouteRequest& input) {
 }
 
 ParseResult parse_get(const RouteRequest& input) {
-  if (auto error = validate_key(input.path_param)) {
-    return *std::move(error);
+  if (input.path_param.empty()) {
+    return reject(missing_key_message);
   }
   input.format.json = is_enabled(input.query, "json");
   if (!input.format.json && find_parameter(input, "revision") == nullptr &&
@@ -154,15 +157,15 @@ ParseResult parse_get(const RouteRequest& input) {
     return with_consistency(input, kv::GetRequest{.key = input.path_param});
   }
   kv::RangeRequest request{.range = kv::single_key_range(input.path_param)};
-  if (auto error = parse_read_options(input, request)) {
-    return *std::move(error);
+  if (auto applied = apply_read_options(input, request); !applied) {
+    return std::unexpected(std::move(applied.error()));
   }
   return with_consistency(input, std::move(request));
 }
 
 ParseResult parse_delete(const RouteRequest& input) {
-  if (auto error = validate_key(input.path_param)) {
-    return *std::move(error);
+  if (input.path_param.empty()) {
+    return reject(missing_key_message);
   }
   if (has_precondition(input)) {
     std::vector<kv::Operation> writes;
@@ -182,8 +185,8 @@ ParseResult parse_range(const RouteRequest& input) {
   if (!after.empty()) {
     request.range.from = std::max(request.range.from, *kv::single_key_range(after).to);
   }
-  if (auto error = parse_read_options(input, request)) {
-    return *std::move(error);
+  if (auto applied = apply_read_options(input, request); !applied) {
+    return std::unexpected(std::move(applied.error()));
   }
   input.format.ndjson = accepts_ndjson(input.http_request);
   input.format.count_only = is_enabled(input.query, "count");
@@ -194,8 +197,9 @@ ParseResult parse_range(const RouteRequest& input) {
 ParseResult parse_compact(const RouteRequest& input) {
   kv::CompactRequest compaction;
   if (const std::string* revision = find_parameter(input, "revision")) {
-    if (!parse_number(*revision, compaction.revision.emplace().value)) {
-      return http::bad_request(
+    compaction.revision = Revision{parse_number<std::uint64_t>(*revision).value_or(0)};
+    if (compaction.revision == Revision{}) {
+      return reject(
           "revision must be 1 or more: the oldest revision to keep (default: the current one)");
     }
   }
@@ -205,14 +209,16 @@ ParseResult parse_compact(const RouteRequest& input) {
 ParseResult parse_delete_prefix(const RouteRequest& input) {
   const std::string* prefix = find_parameter(input, "prefix");
   if (prefix == nullptr) {
-    return http::bad_request(
+    return reject(
         "prefix is required: /v1/kv?prefix=TEXT deletes the keys that begin with TEXT, and an "
         "empty prefix= deletes all keys; nothing was deleted");
   }
   kv::DeleteRangeOp op{.range = kv::prefix_range(*prefix)};
-  if (const std::string* limit = find_parameter(input, "limit");
-      limit != nullptr && !parse_number(*limit, op.limit)) {
-    return http::bad_request("limit must be a number of keys, 1 or more; nothing was deleted");
+  if (const std::string* limit = find_parameter(input, "limit")) {
+    op.limit = parse_number<std::uint64_t>(*limit).value_or(0);
+    if (op.limit == 0) {
+      return reject("limit must be a number of keys, 1 or more; nothing was deleted");
+    }
   }
   kv::TxnRequest request;
   request.txn.then_ops.emplace_back(std::move(op));

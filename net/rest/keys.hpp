@@ -2,6 +2,8 @@
 
 #include "net/rest/route_request.hpp"
 
+#include <expected>
+
 // The parsers of the key-value routes. Each returns a request for the replica or an error response.
 // Writes honor the Idempotency-Key header.
 
@@ -34,7 +36,7 @@ ParseResult parse_compact(const RouteRequest& input);
 
 // Sets `request` from the parameters limit, revision, at and keys. Returns a 400 response if one of
 // them is invalid.
-std::optional<http::Response> parse_read_options(const RouteRequest& input,
-                                                 kv::RangeRequest& request);
+std::expected<void, http::Response> apply_read_options(const RouteRequest& input,
+                                                       kv::RangeRequest& request);
 
 }  // namespace graftd::rest

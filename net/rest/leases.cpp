@@ -1,5 +1,6 @@
 #include "net/rest/leases.hpp"
 
+#include "core/text/number.hpp"
 #include "net/encoding/base64.hpp"
 #include "net/rest/body_parser.hpp"
 #include "net/rest/idempotency_key.hpp"
@@ -9,6 +10,7 @@
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -26,8 +28,8 @@ constexpr std::string_view invalid_lease_id_message =
     "a lease ID must be a number, 1 or more, as in /v1/leases/17";
 
 std::optional<LeaseId> parse_lease_id(std::string_view text) {
-  LeaseId id;
-  return parse_number(text, id.value) ? std::optional(id) : std::nullopt;
+  const LeaseId id{parse_number<std::uint64_t>(text).value_or(0)};
+  return id != LeaseId{} ? std::optional(id) : std::nullopt;
 }
 
 std::optional<Duration> parse_ttl(const RouteRequest& input) {
@@ -64,14 +66,14 @@ ParseResult parse_lease_grant(const RouteRequest& input) {
   if (const std::string* text = find_parameter(input, "id")) {
     const std::optional<LeaseId> id = parse_lease_id(*text);
     if (!id) {
-      return http::bad_request(
+      return reject(
           "id must be a number, 1 or more; omit it to let the server choose the lease ID");
     }
     grant.id = *id;
   }
   const std::optional<Duration> ttl = parse_ttl(input);
   if (!ttl) {
-    return http::bad_request(invalid_ttl_message);
+    return reject(invalid_ttl_message);
   }
   grant.ttl = *ttl;
   kv::TxnRequest request;
@@ -83,13 +85,16 @@ ParseResult parse_lease_list(const RouteRequest& /*request*/) { return kv::Lease
 
 ParseResult parse_lease_get(const RouteRequest& input) {
   const std::optional<LeaseId> id = parse_lease_id(input.path_param);
-  return id ? ParseResult(kv::LeasesRequest{*id}) : http::bad_request(invalid_lease_id_message);
+  if (!id) {
+    return reject(invalid_lease_id_message);
+  }
+  return kv::LeasesRequest{*id};
 }
 
 ParseResult parse_lease_revoke(const RouteRequest& input) {
   const std::optional<LeaseId> id = parse_lease_id(input.path_param);
   if (!id) {
-    return http::bad_request(invalid_lease_id_message);
+    return reject(invalid_lease_id_message);
   }
   kv::TxnRequest request;
   request.txn.then_ops.emplace_back(kv::RevokeLeaseOp{*id});
@@ -103,29 +108,32 @@ ParseResult parse_lease_keep_alive(const RouteRequest& input) {
   const std::optional<LeaseId> id =
       path.ends_with(suffix) ? parse_lease_id(path.substr(0, path.size() - suffix.size()))
                              : std::nullopt;
-  return id ? ParseResult(kv::KeepAliveRequest{{*id}})
-            : http::bad_request(
-                  "use POST /v1/leases/<id>/keepalive, as in /v1/leases/17/keepalive");
+  if (!id) {
+    return reject("use POST /v1/leases/<id>/keepalive, as in /v1/leases/17/keepalive");
+  }
+  return kv::KeepAliveRequest{{*id}};
 }
 
-std::variant<LeaseOption, http::Response> parse_lease_option(const RouteRequest& input) {
+std::expected<LeaseOption, http::Response> parse_lease_option(const RouteRequest& input) {
   const std::string* lease = find_parameter(input, "lease");
   if (lease != nullptr && find_parameter(input, "ttl") != nullptr) {
-    return http::bad_request(
+    return reject(
         "use either lease or ttl: lease attaches the key to an existing lease, ttl grants a new "
         "one");
   }
   if (lease != nullptr) {
     const std::optional<LeaseId> id = parse_lease_id(*lease);
-    return id ? std::variant<LeaseOption, http::Response>(LeaseOption{{}, *id})
-              : http::bad_request(invalid_lease_id_message);
+    if (!id) {
+      return reject(invalid_lease_id_message);
+    }
+    return LeaseOption{{}, *id};
   }
   if (find_parameter(input, "ttl") == nullptr) {
     return LeaseOption{};
   }
   const std::optional<Duration> ttl = parse_ttl(input);
   if (!ttl) {
-    return http::bad_request(invalid_ttl_message);
+    return reject(invalid_ttl_message);
   }
   LeaseOption option{.grant_ops = {}, .lease = kv::lease_granted_in_txn};
   option.grant_ops.emplace_back(kv::GrantLeaseOp{{}, *ttl});

@@ -5,6 +5,8 @@
 #include "net/rest/route_request.hpp"
 #include "net/rest/routes.hpp"
 
+#include <expected>
+
 // The parsers and response renderers of the /v1/leases routes.
 
 namespace graftd::rest {
@@ -33,7 +35,7 @@ struct LeaseOption {
 
 // Parses the ?lease=ID or ?ttl=DURATION parameter of a put. Returns an empty LeaseOption if neither
 // is present, or a 400 response if both are present or the value is invalid.
-std::variant<LeaseOption, http::Response> parse_lease_option(const RouteRequest& input);
+std::expected<LeaseOption, http::Response> parse_lease_option(const RouteRequest& input);
 
 // Renders a newly granted lease as a 201 response with the body {"lease":17,"ttl_ms":30000}.
 http::Response render_lease_grant(const kv::GrantLeaseResult& granted);

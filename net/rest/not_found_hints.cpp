@@ -4,9 +4,11 @@
 #include "net/rest/routes.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <utility>
+#include <vector>
 
 namespace graftd::rest {
 
@@ -35,15 +37,15 @@ std::string display_pattern(std::string_view pattern) {
 }
 
 std::string list_endpoints() {
-  std::string endpoints;
+  std::vector<std::string> endpoints;
   std::string_view previous;
   for (const RouteInfo& route : list_routes()) {
     if (route.pattern != previous) {
       previous = route.pattern;
-      endpoints += (endpoints.empty() ? "" : ", ") + display_pattern(route.pattern);
+      endpoints.push_back(display_pattern(route.pattern));
     }
   }
-  return "available endpoints: " + endpoints;
+  return fmt::format("available endpoints: {}", fmt::join(endpoints, ", "));
 }
 
 // Returns the advice for a normalized path: the correct spelling if it matches a route, otherwise

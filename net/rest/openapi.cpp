@@ -1,5 +1,7 @@
 #include "net/rest/openapi.hpp"
 
+#include "core/text/ascii.hpp"
+
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
 #include <boost/json/value.hpp>
@@ -220,13 +222,8 @@ json::array parameters_json(const RouteDoc& doc, std::string_view query_names) {
     const std::size_t end = doc.path.find('}');
     parameters.push_back(parameter_json(doc.path.substr(begin + 1, end - begin - 1), "path"));
   }
-  std::string names = "timeout " + std::string(query_names);
-  while (!names.empty()) {
-    const std::size_t end = std::min(names.find(' '), names.size());
-    if (end > 0) {
-      parameters.push_back(parameter_json(std::string_view(names).substr(0, end), "query"));
-    }
-    names.erase(0, end + 1);
+  for (const std::string_view name : parameter_names(query_names)) {
+    parameters.push_back(parameter_json(name, "query"));
   }
   return parameters;
 }
@@ -283,10 +280,7 @@ std::string openapi_document(std::string_view version) {
     if (doc == route_docs.end()) {
       continue;
     }
-    std::string method(doc->method);
-    std::transform(method.begin(), method.end(), method.begin(), [](char c) {
-      return static_cast<char>(c + ('a' - 'A'));
-    });
+    const std::string method = to_lower(std::string(doc->method));
     json::value& path = paths[doc->path];
     if (!path.is_object()) {
       path = json::object();

@@ -237,12 +237,14 @@ http::Response render_probe(const ProbeState& probe) {
   return response;
 }
 
-// Returns an empty string if `body` is a success.
-std::string probe_failure(const kv::Response& body) {
+std::expected<void, std::string> outcome_of_read(const kv::Response& body) {
   if (const auto* error = std::get_if<kv::Error>(&body)) {
-    return fmt::format("{} ({})", error->message, name_of(error->code));
+    return std::unexpected(fmt::format("{} ({})", error->message, name_of(error->code)));
   }
-  return std::holds_alternative<kv::UnknownOutcome>(body) ? "the read timed out" : "";
+  if (std::holds_alternative<kv::UnknownOutcome>(body)) {
+    return std::unexpected("the read timed out");
+  }
+  return {};
 }
 
 }  // namespace
@@ -275,9 +277,11 @@ void Prober::handle(const Call& call,
     if (!check_service(probe, service)) {
       return respond(render_probe(probe));
     }
-    read([probe, respond](const std::string& failure) mutable {
-      const bool is_withheld = probe.route.is_anonymous && !failure.empty();
-      probe.failures[linearizable_read] = is_withheld ? withheld_reason : failure;
+    read([probe, respond](const std::expected<void, std::string>& outcome) mutable {
+      if (!outcome) {
+        probe.failures[linearizable_read] =
+            probe.route.is_anonymous ? withheld_reason : outcome.error();
+      }
       respond(render_probe(probe));
     });
   };
@@ -298,15 +302,15 @@ void Prober::start_read() {
   submit_(kv::GetRequest{"graftd-health-probe"},
           probe_timeout,
           [this](const replica::ClientResponse& result) {
-            const std::string failure = probe_failure(result.body);
+            const auto outcome = outcome_of_read(result.body);
             std::vector<ReadCallback> answered = std::exchange(reading_, {});
-            if (!failure.empty()) {
+            if (!outcome) {
               // A second timeout would only delay the same result.
               answered.insert(answered.end(), waiting_.begin(), waiting_.end());
               waiting_.clear();
             }
             for (const ReadCallback& done : answered) {
-              done(failure);
+              done(outcome);
             }
             start_read();
           });

@@ -6,6 +6,7 @@
 #include "net/service/submit.hpp"
 
 #include <chrono>
+#include <expected>
 #include <functional>
 #include <string>
 #include <utility>
@@ -36,8 +37,8 @@ class Prober {
               const http::Responder& respond);
 
  private:
-  // Receives the reason why a read failed, or an empty string if it succeeded.
-  using ReadCallback = std::function<void(const std::string& failure)>;
+  // The error is the reason why the read failed.
+  using ReadCallback = std::function<void(const std::expected<void, std::string>&)>;
 
   void read(ReadCallback done);
   void start_read();

@@ -27,11 +27,7 @@ namespace {
 
 namespace json = boost::json;
 
-std::string to_hex(std::uint64_t value) {
-  std::string text;
-  append_hex(text, value);
-  return text;
-}
+std::string to_hex(std::uint64_t value) { return fmt::format("{:016x}", value); }
 
 std::string_view name_of(MemberRole role) {
   return role == MemberRole::voter ? "voter" : "learner";

@@ -1,18 +1,16 @@
 #include "net/rest/route_request.hpp"
 
-#include "core/text/ascii.hpp"
 #include "core/time/duration.hpp"
 
-#include <charconv>
+#include <boost/beast/core/string.hpp>
 
 namespace graftd::rest {
 
 std::optional<bool> parse_boolean_param(std::string_view text) {
-  const std::string word = to_lower(std::string(text));
-  if (word.empty() || word == "true" || word == "1") {
+  if (text.empty() || text == "1" || boost::beast::iequals(text, "true")) {
     return true;
   }
-  if (word == "false" || word == "0") {
+  if (text == "0" || boost::beast::iequals(text, "false")) {
     return false;
   }
   return std::nullopt;
@@ -21,12 +19,6 @@ std::optional<bool> parse_boolean_param(std::string_view text) {
 bool is_enabled(const http::Headers& query, std::string_view name) {
   const auto found = std::ranges::find(query, name, &http::Headers::value_type::first);
   return found != query.end() && parse_boolean_param(found->second).value_or(true);
-}
-
-bool parse_number(std::string_view text, std::uint64_t& number, std::uint64_t min) {
-  const char* const end = text.data() + text.size();
-  const auto [parsed_end, ec] = std::from_chars(text.data(), end, number);
-  return ec == std::errc{} && parsed_end == end && number >= min;
 }
 
 std::optional<Duration> parse_duration_param(std::string_view text) {

@@ -5,12 +5,11 @@
 #include "net/rest/routes.hpp"
 
 #include <algorithm>
-#include <cstdint>
+#include <expected>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
-#include <variant>
 
 // The input and result types of the route parsers, and helpers that the parsers share.
 
@@ -26,9 +25,14 @@ struct RouteRequest {
   ResponseFormat& format;  // Output: the parser records how to render the response.
 };
 
-// The result of a route's parser: a request for the replica, an error response for the client, or
-// monostate if the route is served without a replica request.
-using ParseResult = std::variant<std::monostate, kv::Request, http::Response>;
+// The result of a route's parser: the request for the replica, nullopt if the route is served
+// without one, or the error response for the client.
+using ParseResult = std::expected<std::optional<kv::Request>, http::Response>;
+
+// Returns a parser's failure: a 400 response with `message`.
+inline std::unexpected<http::Response> reject(std::string_view message) {
+  return std::unexpected(http::bad_request(message));
+}
 
 // Returns the value of the first query parameter called `name`, or null if there is none. A
 // parameter without a value yields an empty string.
@@ -46,11 +50,6 @@ std::optional<bool> parse_boolean_param(std::string_view text);
 // Returns true if `query` has the boolean parameter `name`, and its value is not false.
 bool is_enabled(const http::Headers& query, std::string_view name);
 
-// Parses all of `text` as an unsigned decimal number into `number`. Returns false if `text` is not
-// such a number or the number is less than `min`, so 0 is rejected by default. `number` may be
-// overwritten even on failure.
-bool parse_number(std::string_view text, std::uint64_t& number, std::uint64_t min = 1);
-
 // Parses a duration with units, such as "500ms" or "1m30s" (see parse_duration() in
 // core/time/duration.hpp). Returns nullopt if `text` is invalid or exceeds 100 years.
 std::optional<Duration> parse_duration_param(std::string_view text);
@@ -65,7 +64,7 @@ ParseResult with_consistency(const RouteRequest& input, ReadRequest request) {
   const std::string* level = find_parameter(input, "level");
   const bool is_local = level != nullptr && *level == "local";
   if (level != nullptr && !is_local && *level != "linearizable") {
-    return http::bad_request("level must be \"linearizable\" (the default) or \"local\"");
+    return reject("level must be \"linearizable\" (the default) or \"local\"");
   }
   request.consistency = is_local ? kv::ReadConsistency::local : kv::ReadConsistency::linearizable;
   return request;

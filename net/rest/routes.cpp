@@ -1,6 +1,7 @@
 #include "net/rest/routes.hpp"
 
 #include "core/text/json_writer.hpp"
+#include "core/text/number.hpp"
 #include "core/time/duration.hpp"
 #include "net/auth/password_hash.hpp"
 #include "net/http/conditions.hpp"
@@ -17,34 +18,40 @@
 #include "net/rest/watch.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <limits>
+#include <ranges>
 #include <string_view>
 
 namespace graftd::rest {
 
 namespace {
 
-ParseResult parse_nothing(const RouteRequest& /*request*/) { return std::monostate{}; }
+ParseResult parse_nothing(const RouteRequest& /*request*/) { return std::nullopt; }
 
 ParseResult parse_status(const RouteRequest& input) {
-  const std::string* entry = find_parameter(input, "entry");
   kv::StatusRequest status;
-  if (entry != nullptr && !parse_number(*entry, status.entry_index.value)) {
-    return http::bad_request("entry must be a log index, 1 or more");
+  if (const std::string* entry = find_parameter(input, "entry")) {
+    status.entry_index.value = parse_number<std::uint64_t>(*entry).value_or(0);
+    if (status.entry_index.value == 0) {
+      return reject("entry must be a log index, 1 or more");
+    }
   }
   return status;
 }
 
 ParseResult parse_events(const RouteRequest& input) {
-  const std::string* after = find_parameter(input, "after");
-  if (after != nullptr && !parse_number(*after, input.format.after_event, 0)) {
-    return http::bad_request("after must be the X-Graftd-Position of the previous response, or 0");
+  if (const std::string* after = find_parameter(input, "after")) {
+    const auto position = parse_number<std::uint64_t>(*after);
+    if (!position) {
+      return reject("after must be the X-Graftd-Position of the previous response, or 0");
+    }
+    input.format.after_event = *position;
   }
-  return std::monostate{};
+  return std::nullopt;
 }
 
 ParseResult parse_member_list(const RouteRequest& input) {
@@ -52,19 +59,11 @@ ParseResult parse_member_list(const RouteRequest& input) {
 }
 
 ParseResult parse_join(const RouteRequest& input) {
-  auto join = parse_join_body(input.http_request.body, input.limits);
-  if (http::Response* error = std::get_if<http::Response>(&join)) {
-    return std::move(*error);
-  }
-  return std::move(std::get<kv::JoinRequest>(join));
+  return parse_join_body(input.http_request.body, input.limits);
 }
 
 ParseResult parse_member_add(const RouteRequest& input) {
-  auto member = parse_add_member_body(input.http_request.body, input.limits);
-  if (http::Response* error = std::get_if<http::Response>(&member)) {
-    return std::move(*error);
-  }
-  return std::move(std::get<kv::JoinRequest>(member));
+  return parse_add_member_body(input.http_request.body, input.limits);
 }
 
 // The rest of the path is "<id>/promote".
@@ -73,18 +72,17 @@ ParseResult parse_member_promote(const RouteRequest& input) {
   const std::string_view path = input.path_param;
   const std::string_view id = path.substr(0, path.size() - std::min(suffix.size(), path.size()));
   if (!path.ends_with(suffix) || !is_valid_node_id(id, input.limits)) {
-    return http::bad_request("use POST /v1/members/<id>/promote, as in /v1/members/node2/promote");
+    return reject("use POST /v1/members/<id>/promote, as in /v1/members/node2/promote");
   }
   return kv::promotion_of({std::string(id)});
 }
 
 ParseResult parse_member_remove(const RouteRequest& input) {
   if (input.path_param.empty()) {
-    return http::bad_request(
-        "the member ID is missing; put it after the last '/', as in /v1/members/node2");
+    return reject("the member ID is missing; put it after the last '/', as in /v1/members/node2");
   }
   if (!is_valid_node_id(input.path_param, input.limits)) {
-    return http::bad_request(fmt::format(
+    return reject(fmt::format(
         "the member ID is invalid; it must be 1 to {} letters, digits, '.', '_' or '-', "
         "and must not begin with '-'",
         input.limits.node_id_bytes_max));
@@ -102,7 +100,7 @@ ParseResult parse_transfer(const RouteRequest& input) {
     return kv::TransferRequest{};
   }
   if (!is_valid_node_id(*to, input.limits)) {
-    return http::bad_request("\"to\" must be a member ID or be omitted");
+    return reject("\"to\" must be a member ID or be omitted");
   }
   return kv::TransferRequest{NodeId{*to}};
 }
@@ -337,13 +335,13 @@ std::optional<std::string_view> match_path(std::string_view pattern, std::string
 // Responds to a request that matches no route: with the allowed methods for OPTIONS, 405 if only
 // the method is wrong, and 404 otherwise.
 http::Response render_unmatched(const http::Request& request) {
-  std::string allowed;
+  std::vector<std::string_view> methods;
   for (const Route& route : routes) {
     if (match_path(route.pattern, request.path)) {
-      allowed += allowed.empty() ? "" : ", ";
-      allowed += route.method == "GET" ? "GET, HEAD" : route.method;
+      methods.push_back(route.method == "GET" ? "GET, HEAD" : route.method);
     }
   }
+  const std::string allowed = fmt::to_string(fmt::join(methods, ", "));
   const bool is_server_wide = request.path == "/" || request.path == "*";
   if (request.method == "OPTIONS" && (is_server_wide || !allowed.empty())) {
     return http::options_response(is_server_wide ? "GET, HEAD, POST, PUT, DELETE" : allowed);
@@ -368,20 +366,6 @@ const Route* find_route(const http::Request& request) {
   return found == routes.end() ? nullptr : found;
 }
 
-// Converts "a b c" to "a, b, c".
-std::string join_with_commas(std::string_view list) {
-  std::string text;
-  for (const char c : list) {
-    text += c == ' ' ? ", " : std::string(1, c);
-  }
-  return text;
-}
-
-bool list_contains(std::string_view name, std::string_view list) {
-  return !name.empty() &&
-         (fmt::format(" {} ", list)).find(fmt::format(" {} ", name)) != std::string::npos;
-}
-
 // Returns nullopt if `text` is not a valid value of the parameter `timeout`.
 std::optional<Duration> parse_timeout(const std::string& text, const Limits& limits) {
   const std::optional<Duration> timeout = parse_duration_param(text);
@@ -391,39 +375,39 @@ std::optional<Duration> parse_timeout(const std::string& text, const Limits& lim
 
 // Sets the timeout and trace ID of `call`. Returns a 400 response if one of them is invalid, or if
 // the query has a parameter other than `timeout` and those in `parameters`.
-std::optional<http::Response> parse_common_options(Call& call,
-                                                   const RouteRequest& input,
-                                                   std::string_view parameters) {
+std::expected<void, http::Response> apply_common_options(Call& call,
+                                                         const RouteRequest& input,
+                                                         std::string_view parameters) {
   for (const auto& [name, value] : input.query) {
-    if (name != "timeout" && !list_contains(name, parameters)) {
-      return http::bad_request(
-          fmt::format("unknown parameter \"{}\"; valid parameters: {}",
-                      name,
-                      parameters.empty() ? "timeout" : "timeout, " + join_with_commas(parameters)));
+    const auto is_name = [&name](auto valid) { return std::string_view(valid) == name; };
+    if (name != "timeout" && std::ranges::none_of(std::views::split(parameters, ' '), is_name)) {
+      return reject(fmt::format("unknown parameter \"{}\"; valid parameters: {}",
+                                name,
+                                fmt::join(parameter_names(parameters), ", ")));
     }
     if (is_boolean_parameter(name) && !parse_boolean_param(value)) {
-      return http::bad_request(fmt::format("{} must be true or false", name));
+      return reject(fmt::format("{} must be true or false", name));
     }
   }
   call.timeout = input.limits.timeout_default;
   if (const std::string* text = find_parameter(input, "timeout")) {
     const std::optional<Duration> timeout = parse_timeout(*text, input.limits);
     if (!timeout) {
-      return http::bad_request("timeout must be a duration like 500ms, 1.5s or 1m, and at most " +
-                               format_duration(input.limits.timeout_max));
+      return reject("timeout must be a duration like 500ms, 1.5s or 1m, and at most " +
+                    format_duration(input.limits.timeout_max));
     }
     call.timeout = *timeout;
   }
   if (const std::string* op_id = input.http_request.header("x-graftd-trace")) {
     if (op_id->size() > input.limits.op_id_bytes_max ||
         !std::all_of(op_id->begin(), op_id->end(), [](char c) { return c > ' ' && c <= '~'; })) {
-      return http::bad_request(
+      return reject(
           fmt::format("X-Graftd-Trace must be at most {} visible ASCII characters without spaces",
                       input.limits.op_id_bytes_max));
     }
     call.op_id = *op_id;
   }
-  return std::nullopt;
+  return {};
 }
 
 // Returns the route's 1-based position in the table, for http::Response::route.
@@ -438,13 +422,13 @@ http::Conditions conditions_of(const Route& route) {
   return writes_one_key ? http::Conditions::entity_tag : http::Conditions::none;
 }
 
-std::variant<Call, http::Response> parse_call(const Route& route, const RouteRequest& input) {
+std::expected<Call, http::Response> parse_call(const Route& route, const RouteRequest& input) {
   if (const auto error =
           http::find_unsupported_condition(input.http_request, conditions_of(route))) {
-    return http::bad_request(*error);
+    return reject(*error);
   }
-  if (std::optional<http::Response> error = check_content_encoding(input.http_request)) {
-    return *std::move(error);
+  if (auto supported = require_identity_encoding(input.http_request); !supported) {
+    return std::unexpected(std::move(supported.error()));
   }
   Call call;
   call.route.kind = route.kind;
@@ -455,16 +439,14 @@ std::variant<Call, http::Response> parse_call(const Route& route, const RouteReq
     call.query = input.query;
     return call;
   }
-  if (std::optional<http::Response> error = parse_common_options(call, input, route.parameters)) {
-    return *std::move(error);
+  if (auto applied = apply_common_options(call, input, route.parameters); !applied) {
+    return std::unexpected(std::move(applied.error()));
   }
   ParseResult parsed = route.parse(input);
-  if (http::Response* error = std::get_if<http::Response>(&parsed)) {
-    return std::move(*error);
+  if (!parsed) {
+    return std::unexpected(std::move(parsed.error()));
   }
-  if (kv::Request* request = std::get_if<kv::Request>(&parsed)) {
-    call.request = std::move(*request);
-  }
+  call.request = *std::move(parsed);
   call.route.format = input.format;
   if (route.kind == RouteKind::get) {
     call.route.key = input.path_param;
@@ -480,21 +462,21 @@ std::variant<Call, http::Response> parse_call(const Route& route, const RouteReq
 
 }  // namespace
 
-std::variant<Call, http::Response> parse_request(http::Request request, const Limits& limits) {
+std::expected<Call, http::Response> parse_request(http::Request request, const Limits& limits) {
   const Route* const route = find_route(request);
   if (route == nullptr) {
-    return render_unmatched(request);
+    return std::unexpected(render_unmatched(request));
   }
   std::optional<std::string> path_param =
       http::percent_decode(*match_path(route->pattern, request.path));
   const std::optional<http::Headers> query = http::split_query(request.query);
   if (!path_param || !query) {
-    return http::bad_request("a '%' in the URL must be followed by two hex digits");
+    return reject("a '%' in the URL must be followed by two hex digits");
   }
   ResponseFormat format;
   auto parsed = parse_call(*route, {request, *query, *std::move(path_param), limits, format});
-  if (http::Response* error = std::get_if<http::Response>(&parsed)) {
-    error->route = route_id(*route);
+  if (!parsed) {
+    parsed.error().route = route_id(*route);
   }
   return parsed;
 }
@@ -520,6 +502,14 @@ std::vector<RouteInfo> list_routes() {
     infos.push_back({route.method, route.pattern, route.parameters, route.required});
   }
   return infos;
+}
+
+std::vector<std::string_view> parameter_names(std::string_view parameters) {
+  std::vector<std::string_view> names = {"timeout"};
+  for (const auto name : std::views::split(parameters, ' ')) {
+    names.emplace_back(name);
+  }
+  return names;
 }
 
 std::optional<std::size_t> body_limit_for(const std::string& path) {

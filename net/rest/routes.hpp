@@ -9,10 +9,10 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <expected>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <variant>
 #include <vector>
 
 // graftd's native HTTP API: it translates HTTP requests into replica requests, and the replica's
@@ -161,9 +161,9 @@ auth::RequiredPermission required_permission_for(const http::Request& request);
 // Returns the parameter `timeout` of `request`, or the default if it is absent or invalid.
 Duration timeout_of(const http::Request& request, const Limits& limits);
 
-// Matches `request` to a route and validates it. Returns the Call to execute, or a finished
-// response: a 4xx error, or the response to OPTIONS. HEAD is treated as GET.
-std::variant<Call, http::Response> parse_request(http::Request request, const Limits& limits);
+// Matches `request` to a route and validates it. Returns the Call to execute, or fails with a
+// finished response: a 4xx error, or the response to OPTIONS. HEAD is treated as GET.
+std::expected<Call, http::Response> parse_request(http::Request request, const Limits& limits);
 
 // The description of one HTTP route, for metrics labels, 404 hints and the OpenAPI document.
 struct RouteInfo {
@@ -176,6 +176,10 @@ struct RouteInfo {
 // Returns all routes of the HTTP API in table order. Element i describes the responses whose
 // http::Response::route is i + 1.
 std::vector<RouteInfo> list_routes();
+
+// Returns the names of all query parameters of a route: `timeout`, followed by those in
+// `parameters`, which has the form of RouteInfo::parameters.
+std::vector<std::string_view> parameter_names(std::string_view parameters);
 
 // The body size limit on priority paths (see is_priority_path()).
 inline constexpr std::size_t priority_body_bytes_max = 64 << 10;

@@ -309,7 +309,7 @@ ParseResult parse_txn_request(const RouteRequest& input) {
   const std::size_t values_max = input.limits.json_values_max();
   const std::size_t values = net::count_json_values(input.http_request.body, values_max);
   if (values > values_max) {
-    return http::bad_request(
+    return reject(
         fmt::format("the transaction is too large: the limit is {} comparisons and operations; "
                     "nothing was written",
                     input.limits.pairs_max));
@@ -318,14 +318,13 @@ ParseResult parse_txn_request(const RouteRequest& input) {
   json::value body = json::parse(net::skip_byte_order_mark(input.http_request.body), ec);
   if (ec) {
     if (!net::is_text(input.http_request.body)) {
-      return http::bad_request(fmt::format("the body {}", net::not_text_error));
+      return reject(fmt::format("the body {}", net::not_text_error));
     }
-    return http::bad_request("the body is not valid JSON; example transaction: " +
-                             std::string(txn_example));
+    return reject("the body is not valid JSON; example transaction: " + std::string(txn_example));
   }
   // The parser keeps only the last of two fields with one name, which could drop a condition.
   if (count_parsed_values(body) != values) {
-    return http::bad_request("a field appears twice in one object; nothing was written");
+    return reject("a field appears twice in one object; nothing was written");
   }
   try {
     TxnFieldReader fields(std::move(body), "a transaction", input.limits);
@@ -336,7 +335,7 @@ ParseResult parse_txn_request(const RouteRequest& input) {
     fields.check_all_read();
     return with_session(input, std::move(request));
   } catch (const TxnParseError& error) {
-    return http::bad_request(
+    return reject(
         fmt::format("{}; example transaction: {}; nothing was written", error.what(), txn_example));
   }
 }

@@ -2,6 +2,7 @@
 
 #include "core/replica/base/errors.hpp"
 #include "core/text/json_writer.hpp"
+#include "core/text/number.hpp"
 #include "net/rest/key_value_json.hpp"
 #include "net/rest/responses.hpp"
 #include "net/rest/users.hpp"
@@ -9,6 +10,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstdint>
 #include <optional>
 #include <string_view>
 #include <utility>
@@ -60,7 +62,7 @@ ParseResult parse_watch(const RouteRequest& input) {
   const std::string* key = find_parameter(input, "key");
   const std::string* prefix = find_parameter(input, "prefix");
   if (key != nullptr && (prefix != nullptr || key->empty())) {
-    return http::bad_request("watch either one key (?key=NAME) or a prefix (?prefix=TEXT)");
+    return reject("watch either one key (?key=NAME) or a prefix (?prefix=TEXT)");
   }
   kv::WatchRequest watch;
   if (key != nullptr) {
@@ -69,23 +71,24 @@ ParseResult parse_watch(const RouteRequest& input) {
     watch.range = kv::prefix_range(prefix == nullptr ? "" : *prefix);
   }
   watch.prev_kv = is_enabled(input.query, "prev_kv");
-  if (const std::string* start = find_parameter(input, "start_revision");
-      start != nullptr && !parse_number(*start, watch.start_revision.value)) {
-    return http::bad_request("start_revision must be a revision number, 1 or more");
+  if (const std::string* start = find_parameter(input, "start_revision")) {
+    watch.start_revision = {parse_number<std::uint64_t>(*start).value_or(0)};
+    if (watch.start_revision == Revision{}) {
+      return reject("start_revision must be a revision number, 1 or more");
+    }
   }
   // A browser that reconnects repeats the original URL and reports the last ID that it received.
   if (const std::string* last_event_id = input.http_request.header("last-event-id")) {
-    Revision revision;
-    if (!parse_number(*last_event_id, revision.value, 0)) {
-      return http::bad_request("Last-Event-ID must be the last revision that the client received");
+    const auto revision = parse_number<std::uint64_t>(*last_event_id);
+    if (!revision) {
+      return reject("Last-Event-ID must be the last revision that the client received");
     }
-    watch.start_revision = std::max(watch.start_revision, revision.next());
+    watch.start_revision = std::max(watch.start_revision, Revision{*revision}.next());
   }
   if (const std::string* interval_text = find_parameter(input, "progress_interval")) {
     const std::optional<Duration> interval = parse_duration_param(*interval_text);
     if (!interval || *interval < progress_interval_min || *interval > input.limits.timeout_max) {
-      return http::bad_request(
-          "progress_interval must be a duration from 100ms to 1m, such as 10s");
+      return reject("progress_interval must be a duration from 100ms to 1m, such as 10s");
     }
     input.format.progress_interval = *interval;
   }

@@ -6,7 +6,6 @@
 #include <doctest/doctest.h>
 
 #include <utility>
-#include <variant>
 
 namespace graftd::test {
 
@@ -22,11 +21,9 @@ http::Request make_request(std::string method, const std::string& target, std::s
 
 rest::Call parse_call(const http::Request& request, const rest::Limits& limits) {
   auto result = rest::parse_request(request, limits);
-  const auto* rejection = std::get_if<http::Response>(&result);
-  INFO(request.method << " " << request.target << " "
-                      << (rejection == nullptr ? "" : rejection->body));
-  REQUIRE(rejection == nullptr);
-  return std::get<rest::Call>(std::move(result));
+  INFO(request.method << " " << request.target << " " << (result ? "" : result.error().body));
+  REQUIRE(result.has_value());
+  return *std::move(result);
 }
 
 boost::json::value error_json(const http::Response& response) {
@@ -40,8 +37,8 @@ std::string header_value(const http::Response& response, std::string_view name) 
 
 http::Response expect_rejection(const http::Request& request, const rest::Limits& limits) {
   auto result = rest::parse_request(request, limits);
-  REQUIRE(std::holds_alternative<http::Response>(result));
-  return std::get<http::Response>(std::move(result));
+  REQUIRE_FALSE(result.has_value());
+  return std::move(result).error();
 }
 
 http::Request with_header(http::Request request, std::string name, std::string value) {

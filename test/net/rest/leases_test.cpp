@@ -23,8 +23,7 @@ std::vector<kv::Operation> parse_operations(const http::Request& request) {
 
 bool is_rejected(const std::string& method, const std::string& target) {
   const auto parsed = parse_request(make_request(method, target), {});
-  const auto* response = std::get_if<http::Response>(&parsed);
-  return response != nullptr && response->status == 400;
+  return !parsed && parsed.error().status == 400;
 }
 
 }  // namespace

@@ -8,7 +8,6 @@
 #include <string>
 #include <string_view>
 #include <utility>
-#include <variant>
 #include <vector>
 
 // Tests the hints in 404 responses.
@@ -21,8 +20,7 @@ namespace {
 
 // Returns true if `path` has a route. No route allows TRACE, so a known path yields 405.
 bool route_exists(const std::string& path) {
-  const auto parsed = parse_request(make_request("TRACE", path), {});
-  return std::get<http::Response>(parsed).status == 405;
+  return expect_rejection(make_request("TRACE", path)).status == 405;
 }
 
 // Returns the URL paths that `message` mentions.
@@ -47,11 +45,9 @@ TEST_CASE("a misspelled path or one of vizor's paths gets a hint") {
   for (const auto& [requested, expected_hint] : rows) {
     const std::string path(requested);
     CAPTURE(path);
-    const auto parsed = parse_request(make_request("GET", path), {});
-    const auto* rejection = std::get_if<http::Response>(&parsed);
-    REQUIRE(rejection != nullptr);
-    CHECK(rejection->status == 404);
-    const std::string message(error_json(*rejection).at("message").as_string());
+    const http::Response rejection = expect_rejection(make_request("GET", path));
+    CHECK(rejection.status == 404);
+    const std::string message(error_json(rejection).at("message").as_string());
     CHECK(message.starts_with("no endpoint at " + path + "; "));
     CHECK_MESSAGE(message.find(expected_hint) != std::string::npos, message);
   }

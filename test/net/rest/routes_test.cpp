@@ -32,8 +32,7 @@ T parse_as(const http::Request& request, const Limits& limits = {}) {
 // Returns the status with which `request` is rejected, or 200 on success.
 unsigned parse_status(const http::Request& request, const Limits& limits = {}) {
   const auto result = parse_request(request, limits);
-  const auto* rejection = std::get_if<http::Response>(&result);
-  return rejection == nullptr ? 200 : rejection->status;
+  return result ? 200 : result.error().status;
 }
 
 http::Request with_idempotency_key(http::Request request, const std::string& key) {
@@ -84,9 +83,9 @@ TEST_CASE("PUT /v1/kv accepts arbitrary bytes and rejects unknown parameters") {
 TEST_CASE("a compressed body is rejected with 415") {
   http::Request request = make_request("PUT", "/v1/kv/a", "\x1f\x8b");
   request.headers.emplace_back("content-encoding", "gzip");
-  CHECK(std::get<http::Response>(parse_request(request, {})).status == 415);
+  CHECK(parse_status(request) == 415);
   request.headers.back().second = "identity";
-  CHECK(std::holds_alternative<Call>(parse_request(request, {})));
+  CHECK(parse_status(request) == 200);
 }
 
 TEST_CASE("a key is the percent-decoded rest of the path") {
@@ -112,7 +111,7 @@ TEST_CASE("a key is the percent-decoded rest of the path") {
 
 TEST_CASE("the error for removing a member distinguishes a missing ID from an invalid one") {
   const auto error_for = [](const char* path) {
-    return std::get<http::Response>(parse_request(make_request("DELETE", path), {})).body;
+    return expect_rejection(make_request("DELETE", path)).body;
   };
   CHECK(error_for("/v1/members/").find("ID is missing") != std::string::npos);
   CHECK(error_for("/v1/members/-a").find("ID is invalid") != std::string::npos);

@@ -22,9 +22,7 @@ kv::WatchRequest parse_as_watch(const http::Request& request) {
 }
 
 std::string watch_rejection(const std::string& target) {
-  auto parsed = parse_request(make_request("GET", target), {});
-  REQUIRE(std::holds_alternative<http::Response>(parsed));
-  return std::get<http::Response>(parsed).body;
+  return expect_rejection(make_request("GET", target)).body;
 }
 
 // A client that reads a watch of all keys from `start_revision` on.
