@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include <expected>
 #include <string>
 #include <utility>
 
@@ -25,29 +26,30 @@ grpc::Status unknown_method(std::string_view name) {
 }  // namespace
 
 grpc::CallFactory make_call_factory(std::shared_ptr<ServiceContext> context) {
-  return [context = std::move(context)](
-             const grpc::CallMetadata& metadata) -> std::variant<grpc::AcceptedCall, grpc::Status> {
-    const Method* method = find_method(metadata.method);
-    if (method == nullptr) {
-      // Header compression lets a client repeat a long name for free.
-      metadata.meter->record().method = metadata.method.substr(0, 256);
-      return unknown_method(metadata.meter->record().method);
-    }
-    CallOptions options{.credentials = {metadata.remote,
-                                        metadata.peer_identity,
-                                        metadata.authorization,
-                                        metadata.account,
-                                        metadata.meter,
-                                        metadata.is_from_gateway},
-                        .requires_leader = metadata.requires_leader,
-                        .timeout = metadata.timeout,
-                        .wire_format = WireFormat::protobuf,
-                        .charges = metadata.charges};
-    return grpc::AcceptedCall{.call = Handler::open(*method, context, std::move(options)),
-                              .is_streaming = method->is_long_lived(),
-                              .is_public = method->required == auth::RequiredPermission::none,
-                              .counters = context->counters_of(*method)};
-  };
+  return
+      [context = std::move(context)](
+          const grpc::CallMetadata& metadata) -> std::expected<grpc::AcceptedCall, grpc::Status> {
+        const Method* method = find_method(metadata.method);
+        if (method == nullptr) {
+          // Header compression lets a client repeat a long name for free.
+          metadata.meter->record().method = metadata.method.substr(0, 256);
+          return std::unexpected(unknown_method(metadata.meter->record().method));
+        }
+        CallOptions options{.credentials = {metadata.remote,
+                                            metadata.peer_identity,
+                                            metadata.authorization,
+                                            metadata.account,
+                                            metadata.meter,
+                                            metadata.is_from_gateway},
+                            .requires_leader = metadata.requires_leader,
+                            .timeout = metadata.timeout,
+                            .wire_format = WireFormat::protobuf,
+                            .charges = metadata.charges};
+        return grpc::AcceptedCall{.call = Handler::open(*method, context, std::move(options)),
+                                  .is_streaming = method->is_long_lived(),
+                                  .is_public = method->required == auth::RequiredPermission::none,
+                                  .counters = context->counters_of(*method)};
+      };
 }
 
 }  // namespace graftd::etcd

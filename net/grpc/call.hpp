@@ -7,6 +7,7 @@
 #include "net/clients/request_meter.hpp"
 
 #include <cstdint>
+#include <expected>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -144,6 +145,7 @@ struct AcceptedCall {
 // Creates the handler for a new RPC, or returns the status with which to reject the RPC, such as
 // `unimplemented` for an unknown method. Called on the connection's thread when the request headers
 // have arrived.
-using CallFactory = std::function<std::variant<AcceptedCall, Status>(const CallMetadata& metadata)>;
+using CallFactory =
+    std::function<std::expected<AcceptedCall, Status>(const CallMetadata& metadata)>;
 
 }  // namespace graftd::grpc

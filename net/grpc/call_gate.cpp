@@ -8,17 +8,17 @@
 
 namespace graftd::grpc {
 
-std::optional<net::Resource> CallGate::open() {
+std::expected<void, net::Resource> CallGate::try_open() {
   if (!account_.can_allocate(handler_bytes)) {
-    return net::Resource::memory;
+    return std::unexpected(net::Resource::memory);
   }
   net::Charge stream = account_.try_charge(net::Resource::streams);
   if (!stream) {
-    return net::Resource::streams;
+    return std::unexpected(net::Resource::streams);
   }
   charges_ = std::make_shared<CallCharges>();
   charges_->stream = std::move(stream);
-  return std::nullopt;
+  return {};
 }
 
 bool CallGate::try_reserve_upload(std::size_t bytes) {

@@ -4,8 +4,8 @@
 #include "net/grpc/call.hpp"
 
 #include <cstddef>
+#include <expected>
 #include <memory>
-#include <optional>
 
 namespace graftd::grpc {
 
@@ -22,10 +22,10 @@ class CallGate {
   // `account` must outlive this object.
   explicit CallGate(net::ClientAccount& account) : account_(account) {}
 
-  // Counts the call's stream. Returns the scarce resource if the call must be refused.
-  std::optional<net::Resource> open();
+  // Counts the call's stream. Fails with the scarce resource if the call must be refused.
+  std::expected<void, net::Resource> try_open();
 
-  // Returns what the call holds, for the work that can outlive it. Null until open() has succeeded.
+  // Returns what the call holds, for the work that can outlive it. Null until try_open() succeeds.
   const std::shared_ptr<CallCharges>& charges() const { return charges_; }
 
   // Reserves a buffer of `bytes` for the next message. Requires: upload_bytes() is 0.

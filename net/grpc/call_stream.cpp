@@ -15,25 +15,27 @@ namespace graftd::grpc {
 
 namespace {
 
-// Returns the error for a compressed message that declares `size` bytes, or nullopt if it may be
-// inflated.
-std::optional<Status> check_compressed(Encoding encoding, std::size_t size, std::size_t bytes_max) {
+// Succeeds if a compressed message that declares `size` bytes may be inflated.
+std::expected<void, Status> validate_compressed(Encoding encoding,
+                                                std::size_t size,
+                                                std::size_t bytes_max) {
   if (encoding == Encoding::identity) {
-    return Status{StatusCode::internal,
-                  "grpc: compressed flag set with identity or empty encoding"};
+    return std::unexpected(
+        Status{StatusCode::internal, "grpc: compressed flag set with identity or empty encoding"});
   }
   if (encoding == Encoding::unsupported) {
-    return Status{StatusCode::unimplemented,
-                  "grpc: Decompressor is not installed for this grpc-encoding; use gzip"};
+    return std::unexpected(
+        Status{StatusCode::unimplemented,
+               "grpc: Decompressor is not installed for this grpc-encoding; use gzip"});
   }
   if (size > bytes_max) {
-    return Status{
-        StatusCode::resource_exhausted,
-        fmt::format("grpc: received message after decompression larger than max ({} vs. {})",
-                    size,
-                    bytes_max)};
+    return std::unexpected(
+        Status{StatusCode::resource_exhausted,
+               fmt::format("grpc: received message after decompression larger than max ({} vs. {})",
+                           size,
+                           bytes_max)});
   }
-  return std::nullopt;
+  return {};
 }
 
 // The grpc-status and grpc-message header fields for a status. The fields point into this object.
@@ -85,8 +87,8 @@ CallStream::CallStream(http2::Connection& connection,
       input_progress_at_(opened_at_) {}
 
 bool CallStream::open(CallMetadata metadata, const CallFactory& factory) {
-  if (std::optional<Status> rejection = accept(std::move(metadata), factory)) {
-    finish(*std::move(rejection));
+  if (auto accepted = try_accept(std::move(metadata), factory); !accepted) {
+    finish(std::move(accepted.error()));
     return false;
   }
   pull_output();  // The call may fail before its first message.
@@ -94,17 +96,19 @@ bool CallStream::open(CallMetadata metadata, const CallFactory& factory) {
   return true;
 }
 
-std::optional<Status> CallStream::accept(CallMetadata metadata, const CallFactory& factory) {
+std::expected<void, Status> CallStream::try_accept(CallMetadata metadata,
+                                                   const CallFactory& factory) {
   const http2::Client& client = connection().client();
   net::ClientAccount& account = *client.account();
   if (connection().has_too_many_streams()) {
-    return Status{StatusCode::resource_exhausted,
-                  fmt::format("graftd: a connection may have {} calls open before it has presented "
-                              "a certificate or token; log in first",
-                              limits_.connection.anonymous_streams_max)};
+    return std::unexpected(
+        Status{StatusCode::resource_exhausted,
+               fmt::format("graftd: a connection may have {} calls open before it has presented "
+                           "a certificate or token; log in first",
+                           limits_.connection.anonymous_streams_max)});
   }
-  if (const std::optional<net::Resource> scarce = gate_.open()) {
-    return refusal(account, *scarce);
+  if (const auto opened = gate_.try_open(); !opened) {
+    return std::unexpected(refusal(account, opened.error()));
   }
   if (metadata.timeout) {
     // The largest grpc-timeout would overflow the clock.
@@ -116,14 +120,14 @@ std::optional<Status> CallStream::accept(CallMetadata metadata, const CallFactor
   metadata.account = client.account();
   metadata.charges = gate_.charges();
   metadata.meter = meter_;
-  auto result = factory(metadata);
-  if (auto* rejection = std::get_if<Status>(&result)) {
-    return std::move(*rejection);
+  auto accepted = factory(metadata);
+  if (!accepted) {
+    return std::unexpected(std::move(accepted.error()));
   }
-  if (std::get<AcceptedCall>(result).is_streaming && !account.can_keep_stream()) {
-    return refusal(account, net::Resource::memory);
+  if (accepted->is_streaming && !account.can_keep_stream()) {
+    return std::unexpected(refusal(account, net::Resource::memory));
   }
-  handler_ = std::move(std::get<AcceptedCall>(result));
+  handler_ = *std::move(accepted);
   if (handler_.counters) {
     recorder_.emplace(std::move(handler_.counters), metadata.client_api_version);
   }
@@ -134,7 +138,7 @@ std::optional<Status> CallStream::accept(CallMetadata metadata, const CallFactor
     }
   });
   set_authenticating(!handler_.call->accepts_messages());
-  return std::nullopt;
+  return {};
 }
 
 void CallStream::drain() {
@@ -216,10 +220,10 @@ void CallStream::hold_input() {
       gate_.upload_bytes() > 0) {
     return;
   }
-  const auto prefix = parse_prefix(input().view(), message_bytes_max());
-  const std::size_t* size = std::get_if<std::size_t>(&prefix);
+  const std::optional<std::size_t> size =
+      parse_prefix(input().view(), message_bytes_max()).value_or(std::nullopt);
   std::size_t bytes = http2::initial_window_bytes;
-  if (size != nullptr && input().size() <= prefix_bytes + *size) {
+  if (size && input().size() <= prefix_bytes + *size) {
     bytes = std::min(bytes, prefix_bytes + *size);
   }
   net::ClientAccount& account = *connection().client().account();
@@ -269,16 +273,17 @@ std::size_t CallStream::deliver_messages(std::string_view bytes) {
   std::string_view rest = bytes;
   while (needs_input() && handler_.call->accepts_messages()) {
     auto prefix = parse_prefix(rest, message_bytes_max());
-    if (auto* error = std::get_if<Status>(&prefix)) {
-      if (error->code == StatusCode::resource_exhausted && !limits_.message_size_advice.empty() &&
+    if (!prefix) {
+      Status& error = prefix.error();
+      if (error.code == StatusCode::resource_exhausted && !limits_.message_size_advice.empty() &&
           message_bytes_max() == limits_.message_bytes_max) {
-        error->message += "; " + std::string(limits_.message_size_advice);
+        error.message += "; " + std::string(limits_.message_size_advice);
       }
-      finish(std::move(*error));
+      finish(std::move(error));
       break;
     }
-    const std::size_t* size = std::get_if<std::size_t>(&prefix);
-    if (size == nullptr || rest.size() < prefix_bytes + *size) {
+    const std::optional<std::size_t> size = *prefix;
+    if (!size || rest.size() < prefix_bytes + *size) {
       break;
     }
     const std::string_view message = rest.substr(prefix_bytes, *size);
@@ -301,8 +306,8 @@ std::size_t CallStream::deliver_messages(std::string_view bytes) {
 // counts toward the connection's turn.
 bool CallStream::deliver_compressed(std::string_view message) {
   const std::size_t size = declared_gzip_size(message);
-  if (std::optional<Status> error = check_compressed(encoding_, size, message_bytes_max())) {
-    finish(*std::move(error));
+  if (auto valid = validate_compressed(encoding_, size, message_bytes_max()); !valid) {
+    finish(std::move(valid.error()));
     return false;
   }
   if (!may_inflate_) {
@@ -348,9 +353,9 @@ void CallStream::request_input() {
   if (!needs_input() || !handler_.call->accepts_messages()) {
     return stop_waiting();
   }
-  const auto prefix = parse_prefix(input().view(), message_bytes_max());
-  const std::size_t* size = std::get_if<std::size_t>(&prefix);
-  const std::size_t needed = prefix_bytes + (size != nullptr ? *size : 0);
+  const std::optional<std::size_t> size =
+      parse_prefix(input().view(), message_bytes_max()).value_or(std::nullopt);
+  const std::size_t needed = prefix_bytes + size.value_or(0);
   const std::size_t buffered = input().size();
   if (buffered >= needed) {
     return;  // The call is queued.

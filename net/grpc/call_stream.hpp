@@ -9,6 +9,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <expected>
 #include <memory>
 #include <optional>
 #include <string_view>
@@ -52,7 +53,7 @@ class CallStream final : public http2::Stream {
 
   bool is_streaming() const override { return handler_.is_streaming; }
 
-  std::optional<Status> accept(CallMetadata metadata, const CallFactory& factory);
+  std::expected<void, Status> try_accept(CallMetadata metadata, const CallFactory& factory);
 
   std::size_t message_bytes_max() const;
   std::size_t deliver_messages(std::string_view bytes);

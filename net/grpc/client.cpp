@@ -1,10 +1,10 @@
 #include "net/grpc/client.hpp"
 
+#include "core/text/number.hpp"
 #include "net/grpc/message_framing.hpp"
 #include "net/http/message.hpp"
 
 #include <algorithm>
-#include <cstdlib>
 #include <nghttp2/nghttp2.h>
 #include <utility>
 #include <vector>
@@ -62,7 +62,8 @@ struct Client::Callbacks {
       stream->status.message = http::percent_decode(value).value_or(value);
     } else if (name == "grpc-status") {
       Status& status = stream->status;
-      status.code = static_cast<StatusCode>(std::strtoul(value.c_str(), nullptr, 10));
+      const auto code = parse_number<std::uint8_t>(value);
+      status.code = code ? static_cast<StatusCode>(*code) : StatusCode::unknown;
       if (status.message.empty()) {
         status.message = "gRPC status " + value;
       }
@@ -205,10 +206,10 @@ std::optional<Client::Piece> Client::receive_piece(StreamId id, Deadline deadlin
   for (;;) {
     if (!stream.missing_bytes && unread_bytes() >= prefix_bytes) {
       const auto prefix = parse_prefix(consume(id, stream, prefix_bytes), UINT32_MAX);
-      if (const auto* error = std::get_if<Status>(&prefix)) {
-        throw std::runtime_error(error->message);
+      if (!prefix) {
+        throw std::runtime_error(prefix.error().message);
       }
-      stream.missing_bytes = std::get<std::size_t>(prefix);
+      stream.missing_bytes = *prefix;
     }
     if (stream.missing_bytes && (unread_bytes() > 0 || stream.missing_bytes == 0)) {
       const std::size_t size = std::min(*stream.missing_bytes, unread_bytes());

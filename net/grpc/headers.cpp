@@ -1,7 +1,9 @@
 #include "net/grpc/headers.hpp"
 
-#include <array>
-#include <charconv>
+#include "core/text/number.hpp"
+
+#include <fmt/format.h>
+
 #include <cstdint>
 
 namespace graftd::grpc {
@@ -11,10 +13,9 @@ std::optional<Duration> parse_timeout(std::string_view text) {
   if (text.size() < 2 || text.size() > digits_max + 1) {
     return std::nullopt;
   }
-  std::int64_t number = 0;
-  const char* end = text.data() + text.size() - 1;
-  const auto [parsed_end, ec] = std::from_chars(text.data(), end, number);
-  if (ec != std::errc() || parsed_end != end || number < 0) {
+  const std::int64_t number =
+      parse_number<std::int64_t>(text.substr(0, text.size() - 1)).value_or(-1);
+  if (number < 0) {
     return std::nullopt;
   }
   switch (text.back()) {
@@ -36,14 +37,12 @@ std::optional<Duration> parse_timeout(std::string_view text) {
 }
 
 std::string encode_status_message(std::string_view text) {
-  constexpr std::string_view digits = "0123456789ABCDEF";
   std::string encoded;
   for (const char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
     if (c >= ' ' && c <= '~' && c != '%') {
       encoded += c;
     } else {
-      encoded += {'%', digits[byte >> 4U], digits[byte & 15U]};
+      encoded += fmt::format("%{:02X}", static_cast<unsigned char>(c));
     }
   }
   return encoded;

@@ -4,23 +4,23 @@
 
 namespace graftd::grpc {
 
-std::variant<std::monostate, std::size_t, Status> parse_prefix(std::string_view input,
+std::expected<std::optional<std::size_t>, Status> parse_prefix(std::string_view input,
                                                                std::size_t bytes_max) {
   if (input.size() < prefix_bytes) {
-    return std::monostate{};
+    return std::nullopt;
   }
   if (const unsigned flag = static_cast<unsigned char>(input.front()); flag > 1) {
-    return Status{StatusCode::internal,
-                  fmt::format("grpc: received unexpected payload format {}", flag)};
+    return std::unexpected(Status{
+        StatusCode::internal, fmt::format("grpc: received unexpected payload format {}", flag)});
   }
   std::size_t size = 0;
   for (std::size_t i = 1; i < prefix_bytes; ++i) {
     size = size << 8U | static_cast<unsigned char>(input[i]);
   }
   if (size > bytes_max) {
-    return Status{
-        StatusCode::resource_exhausted,
-        fmt::format("grpc: received message larger than max ({} vs. {})", size, bytes_max)};
+    return std::unexpected(
+        Status{StatusCode::resource_exhausted,
+               fmt::format("grpc: received message larger than max ({} vs. {})", size, bytes_max)});
   }
   return size;
 }

@@ -232,7 +232,7 @@ class Simulation {
     SimulatedCall& call =
         client.open_calls.emplace_back(account, client.request_bytes, client.response_bytes);
     const std::size_t window = std::min(call.request_bytes, http2::initial_window_bytes);
-    if (call.gate.open() || !account.can_allocate(window)) {
+    if (!call.gate.try_open() || !account.can_allocate(window)) {
       return client.open_calls.pop_back();
     }
     call.buffer = account.charge(Resource::memory, handler_bytes + window);

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <expected>
 #include <memory>
 #include <string>
 #include <thread>
@@ -142,10 +143,10 @@ class GrpcServer {
     return options;
   }
 
-  std::variant<AcceptedCall, Status> accept(const CallMetadata& metadata) {
+  std::expected<AcceptedCall, Status> accept(const CallMetadata& metadata) {
     const std::string& method = metadata.method;
     if (method == "/none") {
-      return Status{StatusCode::unimplemented, "unknown method none"};
+      return std::unexpected(Status{StatusCode::unimplemented, "unknown method none"});
     }
     if (method == "/paused" || method == "/slow") {
       return AcceptedCall{std::make_shared<SilentCall>(metadata, slow_work, admit_paused_call)};

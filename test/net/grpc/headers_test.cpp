@@ -35,9 +35,9 @@ TEST_CASE("messages that arrive byte by byte are reassembled") {
   for (const char c : frame_message("one") + frame_message("")) {
     input.append({&c, 1});
     const auto prefix = parse_prefix(input.view(), 10);
-    REQUIRE_FALSE(std::holds_alternative<Status>(prefix));
-    const auto* size = std::get_if<std::size_t>(&prefix);
-    if (size != nullptr && input.size() == prefix_bytes + *size) {
+    REQUIRE(prefix.has_value());
+    const std::optional<std::size_t> size = *prefix;
+    if (size && input.size() == prefix_bytes + *size) {
       decoded += "[" + std::string(input.view().substr(prefix_bytes)) + "]";
       input.consume(input.size());
     }
@@ -47,10 +47,9 @@ TEST_CASE("messages that arrive byte by byte are reassembled") {
 }
 
 TEST_CASE("an oversized or invalid message is rejected from its length prefix") {
-  CHECK(std::get<Status>(parse_prefix(frame_message("eleven chars").substr(0, 5), 10)).code ==
+  CHECK(parse_prefix(frame_message("eleven chars").substr(0, 5), 10).error().code ==
         StatusCode::resource_exhausted);
-  CHECK(std::get<Status>(parse_prefix(std::string("\2\0\0\0\1x", 6), 10)).code ==
-        StatusCode::internal);
+  CHECK(parse_prefix(std::string("\2\0\0\0\1x", 6), 10).error().code == StatusCode::internal);
 }
 
 TEST_CASE("a message can be sent in pieces, and its shared parts are released afterward") {

@@ -5,6 +5,7 @@
 
 #include <atomic>
 #include <chrono>
+#include <expected>
 #include <memory>
 #include <string>
 #include <utility>
@@ -22,11 +23,12 @@ class Http2Server : public ServerThread {
       : ServerThread(std::move(options), std::move(handler)) {
     run_on_loop([this] {
       server().on_http2([](http::ConnectionHandoff handoff) {
-        return grpc::serve(std::move(handoff),
-                           {.connection = {.check_interval = std::chrono::milliseconds(10)}},
-                           [](const grpc::CallMetadata&) {
-                             return grpc::Status{grpc::StatusCode::unimplemented, ""};
-                           });
+        return grpc::serve(
+            std::move(handoff),
+            {.connection = {.check_interval = std::chrono::milliseconds(10)}},
+            [](const grpc::CallMetadata&) {
+              return std::unexpected(grpc::Status{grpc::StatusCode::unimplemented, ""});
+            });
       });
     });
   }
