@@ -58,7 +58,9 @@ struct AuthCall {
         respond(responder),
         op{service_context.auth_context(),
            service_context.authorizer().now() + service_context.request_timeout(),
-           [responder](const kv::Response& body) { responder(to_auth_status(body)); },
+           [responder](const kv::Response& body) {
+             responder(std::unexpected(to_auth_status(body)));
+           },
            service_context.origin(auth::RequestPurpose::ordinary).call} {}
 
   // Adds a header to `response` and sends it. The header is read without the client's credentials,
@@ -268,11 +270,13 @@ void handle_authenticate(ServiceContext& context,
   call.op.fail = [respond](const kv::Response& body) {
     const grpc::Status status = to_grpc_status(body);
     if (status.code == grpc::StatusCode::unauthenticated) {
-      return respond(etcd_error(grpc::StatusCode::invalid_argument,
-                                "authentication failed, invalid user ID or password"));
+      return respond(
+          std::unexpected(etcd_error(grpc::StatusCode::invalid_argument,
+                                     "authentication failed, invalid user ID or password")));
     }
     const bool is_auth_disabled = status.code == grpc::StatusCode::failed_precondition;
-    respond(is_auth_disabled ? etcd_error(status.code, "authentication is not enabled") : status);
+    respond(std::unexpected(
+        is_auth_disabled ? etcd_error(status.code, "authentication is not enabled") : status));
   };
   auth::log_in(call.op,
                {.user = request.name(), .password = request.password(), .reuse_token = true},
@@ -458,12 +462,13 @@ void handle_role_grant_permission(ServiceContext& context,
                                   const pb::AuthRoleGrantRequest& request,
                                   const AuthResponder& respond) {
   if (!request.has_perm() || !pb::Permission::Type_IsValid(request.perm().permtype())) {
-    return respond(etcd_error(grpc::StatusCode::invalid_argument, "permission not given"));
+    return respond(
+        std::unexpected(etcd_error(grpc::StatusCode::invalid_argument, "permission not given")));
   }
   const std::optional<kv::KeyRange> range =
       auth::etcd_permission_range(request.perm().key(), request.perm().range_end());
   if (!range) {
-    return respond(to_auth_status(invalid_management()));
+    return respond(std::unexpected(to_auth_status(invalid_management())));
   }
   const auth::KeyGrant grant{.range = *range,
                              .read = request.perm().permtype() != pb::Permission::WRITE,

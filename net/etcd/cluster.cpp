@@ -73,7 +73,7 @@ void with_local_members(ServiceContext& context,
                    if (members != nullptr) {
                      callback(*self, result, *members);
                    } else {
-                     respond(to_grpc_status(result.body));
+                     respond(std::unexpected(to_grpc_status(result.body)));
                    }
                  });
 }
@@ -154,7 +154,7 @@ void change_member(ServiceContext& context,
         if (std::holds_alternative<kv::AppliedResponse>(result.body)) {
           with_local_members(*caller, respond, send);
         } else {
-          respond(member_change_status(result.body));
+          respond(std::unexpected(member_change_status(result.body)));
         }
       });
 }
@@ -167,8 +167,8 @@ void change_member_urls(ServiceContext& context,
                         const Responder<ProtoResponse>& respond) {
   change.peer_urls.assign(urls.begin(), urls.end());
   if (!are_valid_peer_urls(change.peer_urls)) {
-    return respond(
-        etcd_error(grpc::StatusCode::invalid_argument, replica::member_errors::invalid_urls));
+    return respond(std::unexpected(
+        etcd_error(grpc::StatusCode::invalid_argument, replica::member_errors::invalid_urls)));
   }
   std::ranges::sort(change.peer_urls);
   change_member(context, change, respond);
@@ -188,7 +188,7 @@ void handle_member_list(ServiceContext& context,
       authorizer.now() + context.request_timeout(),
       [self = context.shared_from_this(), respond](const auth::AuthResult& failure) {
         if (failure) {
-          respond(to_grpc_status(*failure));
+          respond(std::unexpected(to_grpc_status(*failure)));
         } else {
           send_member_list(*self, /*committed_only=*/true, respond);
         }
@@ -231,19 +231,21 @@ void handle_move_leader(ServiceContext& context,
     const auto leader = std::ranges::find(list.members, true, &kv::MemberStatus::is_leader);
     if (leader == list.members.end() ||
         member_id_of(leader->id, leader->member) != caller.options().member->member_id) {
-      return respond(etcd_error(grpc::StatusCode::failed_precondition, "not leader"));
+      return respond(
+          std::unexpected(etcd_error(grpc::StatusCode::failed_precondition, "not leader")));
     }
     const auto target = std::ranges::find_if(list.members, [id](const kv::MemberStatus& status) {
       return member_id_of(status.id, status.member) == id;
     });
     if (target == list.members.end() || target->member.role != MemberRole::voter) {
-      return respond(etcd_error(grpc::StatusCode::failed_precondition, "bad leader transferee"));
+      return respond(std::unexpected(
+          etcd_error(grpc::StatusCode::failed_precondition, "bad leader transferee")));
     }
     caller.submit(
         kv::TransferRequest{target->id},
         [self = caller.shared_from_this(), respond](const replica::ClientResponse& result) {
           if (!std::holds_alternative<kv::AppliedResponse>(result.body)) {
-            return respond(to_grpc_status(result.body));
+            return respond(std::unexpected(to_grpc_status(result.body)));
           }
           pb::MoveLeaderResponse response;
           self->write_header(*response.mutable_header(), result);

@@ -173,8 +173,8 @@ void call_method(const Method& method,
   const auto memory = std::make_shared<net::Charge>();
   auto parsed =
       parse_json_requests(request.body, method, context->options(), *request.account, *memory);
-  if (const auto* error = std::get_if<grpc::Status>(&parsed)) {
-    return respond(json_error_response(*error));
+  if (!parsed) {
+    return respond(json_error_response(parsed.error()));
   }
   CallOptions options{
       .credentials = service::credentials_of(request),
@@ -184,8 +184,8 @@ void call_method(const Method& method,
       .charges = method.is_long_lived() ? nullptr : memory};
   const std::shared_ptr<Handler> handler = Handler::open(method, context, std::move(options));
   const CountedHandler counted(method, *context, handler, request.meter);
-  context->counters_of(method)->received_messages.add(std::get<JsonRequests>(parsed).size());
-  for (std::unique_ptr<ProtoMessage>& message : std::get<JsonRequests>(parsed)) {
+  context->counters_of(method)->received_messages.add(parsed->size());
+  for (std::unique_ptr<ProtoMessage>& message : *parsed) {
     handler->on_parsed_message(std::move(message));
   }
   handler->on_half_close();
@@ -250,10 +250,10 @@ void authenticate_gateway_request(const std::shared_ptr<ServiceContext>& context
        .requires_leader = requires_leader(request),
        .account = request.account,
        .owner = request.account,
-       .done = [weak = std::weak_ptr(context), method, auth_context, admission](
-                   const std::optional<grpc::Status>& error) {
-         if (error) {
-           admission.reject(denial_response(*method, *error));
+       .on_released = [weak = std::weak_ptr(context), method, auth_context, admission](
+                          const std::expected<void, grpc::Status>& admitted) {
+         if (!admitted) {
+           admission.reject(denial_response(*method, admitted.error()));
          } else {
            authenticate_call(weak.lock(), method, auth_context, admission);
          }

@@ -84,13 +84,14 @@ void Handler::await_start(const CallOptions& options) {
            is_limited ? context_->authorizer().now() + stream_start_timeout : Instant::max(),
        .account = context_->account(),
        .owner = weak_from_this(),
-       .done = if_alive([this, requires_leader](const std::optional<grpc::Status>& error) {
-         if (error) {
-           abort(*error);
-         } else {
-           start(requires_leader);
-         }
-       })});
+       .on_released =
+           if_alive([this, requires_leader](const std::expected<void, grpc::Status>& admitted) {
+             if (!admitted) {
+               abort(admitted.error());
+             } else {
+               start(requires_leader);
+             }
+           })});
 }
 
 void Handler::start(bool requires_leader) {
@@ -189,9 +190,9 @@ void Handler::on_message(std::string_view bytes) {
   }
   std::unique_ptr<ProtoMessage> request(method_->request_prototype().New());
   net::Charge memory;
-  if (std::optional<grpc::Status> error =
-          parse_request(bytes, context_->options(), account(), memory, *request)) {
-    return abort(*std::move(error));
+  if (auto decoded = decode_request(bytes, context_->options(), account(), memory, *request);
+      !decoded) {
+    return abort(std::move(decoded.error()));
   }
   // A long-lived call keeps only what it charges itself.
   if (memory.amount() > 0 && !method_->is_long_lived()) {

@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <expected>
 #include <functional>
 #include <google/protobuf/message.h>
 #include <list>
@@ -14,7 +15,6 @@
 #include <string>
 #include <string_view>
 #include <utility>
-#include <variant>
 
 // The etcd module implements the etcd v3 API on top of the replica, so that etcdctl, Kubernetes and
 // etcd's client libraries work with graftd. It translates each RPC into the kv::Requests that
@@ -61,7 +61,7 @@ using ProtoMessage = google::protobuf::Message;
 
 // Completes a unary call with a response or an error. Must be called exactly once.
 template <class Response>
-using Responder = std::function<void(std::variant<Response, grpc::Status>)>;
+using Responder = std::function<void(std::expected<Response, grpc::Status>)>;
 
 // The encoding of a call's messages: protobuf's binary format for gRPC, JSON for the gateway.
 enum class WireFormat : std::uint8_t { protobuf, json };
@@ -266,11 +266,11 @@ class UnaryHandler : public Handler {
   virtual void on_request(const Request& request) = 0;
 
   // Ends the call with a response or an error.
-  void respond(std::variant<Response, grpc::Status>&& result) {
-    if (auto* error = std::get_if<grpc::Status>(&result)) {
-      return finish(std::move(*error));
+  void respond(std::expected<Response, grpc::Status>&& result) {
+    if (!result) {
+      return finish(std::move(result.error()));
     }
-    send_message(std::get<Response>(result));
+    send_message(*result);
     finish({});
   }
 

@@ -63,7 +63,7 @@ void handle_health_check(ServiceContext& context,
                          const HealthCheckRequest& request,
                          const Responder<HealthCheckResponse>& respond) {
   if (!request.service().empty()) {
-    return respond(grpc::Status{grpc::StatusCode::not_found, "unknown service"});
+    return respond(std::unexpected(grpc::Status{grpc::StatusCode::not_found, "unknown service"}));
   }
   HealthCheckResponse response;
   response.set_status(serving_status(context.member_service()));

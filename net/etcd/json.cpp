@@ -2,6 +2,7 @@
 
 #include "core/base/ensure.hpp"
 #include "core/text/json_writer.hpp"
+#include "core/text/number.hpp"
 #include "net/encoding/base64.hpp"
 #include "net/encoding/json_size.hpp"
 #include "net/etcd/request_limits.hpp"
@@ -14,7 +15,6 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <cstdint>
 #include <google/protobuf/descriptor.h>
 #include <optional>
@@ -34,14 +34,15 @@ using google::protobuf::Reflection;
 
 // ---- From JSON ----
 
-// Describes why a conversion failed, or is nullopt on success. It never quotes the input.
-using ConversionError = std::optional<grpc::Status>;
+// The error of a failed conversion never quotes the input.
+using ConversionResult = std::expected<void, grpc::Status>;
 
-grpc::Status invalid_json_error(std::string message) {
-  return {grpc::StatusCode::invalid_argument, std::move(message)};
+std::unexpected<grpc::Status> invalid_json_error(std::string message) {
+  return std::unexpected(grpc::Status{grpc::StatusCode::invalid_argument, std::move(message)});
 }
 
-grpc::Status invalid_field_error(const FieldDescriptor& field, std::string_view requirement) {
+std::unexpected<grpc::Status> invalid_field_error(const FieldDescriptor& field,
+                                                  std::string_view requirement) {
   return invalid_json_error(
       fmt::format("invalid request: the field \"{}\" must be {}", field.name(), requirement));
 }
@@ -50,9 +51,8 @@ grpc::Status invalid_field_error(const FieldDescriptor& field, std::string_view 
 template <class Integer>
 std::optional<Integer> to_integer(const json::value& value) {
   if (const json::string* text = value.if_string()) {
-    Integer number = 0;
-    const auto [end, ec] = std::from_chars(text->begin(), text->end(), number);
-    return ec == std::errc{} && end == text->end() ? std::optional(number) : std::nullopt;
+    const auto number = parse_number<Integer>(*text);
+    return number ? std::optional(*number) : std::nullopt;
   }
   boost::system::error_code ec;
   const auto number = value.to_number<Integer>(ec);
@@ -66,7 +66,7 @@ class FieldSetter {
       : message_(message), field_(field), reflection_(*message.GetReflection()) {}
 
   // Stores all known fields of `object` in `message`. A null stands for the default value.
-  static ConversionError set_all(ProtoMessage& message, const json::object& object) {
+  static ConversionResult store_all(ProtoMessage& message, const json::object& object) {
     const google::protobuf::Descriptor& type = *message.GetDescriptor();
     for (const json::key_value_pair& item : object) {
       const std::string name(std::string_view(item.key()));
@@ -76,44 +76,44 @@ class FieldSetter {
       if (field == nullptr || item.value().is_null()) {
         continue;
       }
-      if (ConversionError error = FieldSetter(message, *field).set(item.value())) {
-        return error;
+      if (auto stored = FieldSetter(message, *field).store_value(item.value()); !stored) {
+        return stored;
       }
     }
-    return std::nullopt;
+    return {};
   }
 
  private:
-  ConversionError set(const json::value& value) {
+  ConversionResult store_value(const json::value& value) {
     const auto* oneof = field_.containing_oneof();
     if (oneof != nullptr && reflection_.HasOneof(message_, oneof)) {
       return invalid_field_error(field_, "the only field of " + std::string(oneof->name()));
     }
     if (!field_.is_repeated() || !value.is_array()) {
-      return set_element(value);
+      return store_element(value);
     }
     for (const json::value& element : value.get_array()) {
-      if (ConversionError error = set_element(element)) {
-        return error;
+      if (auto stored = store_element(element); !stored) {
+        return stored;
       }
     }
-    return std::nullopt;
+    return {};
   }
 
-  ConversionError set_element(const json::value& value) {
+  ConversionResult store_element(const json::value& value) {
     switch (field_.cpp_type()) {
       case FieldDescriptor::CPPTYPE_MESSAGE:
-        return set_message(value);
+        return store_message(value);
       case FieldDescriptor::CPPTYPE_STRING:
-        return set_string(value);
+        return store_string(value);
       case FieldDescriptor::CPPTYPE_ENUM:
-        return set_enum(value);
+        return store_enum(value);
       case FieldDescriptor::CPPTYPE_BOOL:
-        return set_bool(value);
+        return store_bool(value);
       case FieldDescriptor::CPPTYPE_INT64:
-        return set_integer(value, &Reflection::SetInt64, &Reflection::AddInt64);
+        return store_integer(value, &Reflection::SetInt64, &Reflection::AddInt64);
       case FieldDescriptor::CPPTYPE_UINT64:
-        return set_integer(value, &Reflection::SetUInt64, &Reflection::AddUInt64);
+        return store_integer(value, &Reflection::SetUInt64, &Reflection::AddUInt64);
       default:
         return invalid_field_error(field_, "omitted");
     }
@@ -123,37 +123,37 @@ class FieldSetter {
   using Setter = void (Reflection::*)(ProtoMessage*, const FieldDescriptor*, Value) const;
 
   template <class Value>
-  ConversionError store(Value value, Setter<Value> set_single, Setter<Value> add) {
+  ConversionResult store(Value value, Setter<Value> set_single, Setter<Value> add) {
     (reflection_.*(field_.is_repeated() ? add : set_single))(&message_, &field_, std::move(value));
-    return std::nullopt;
+    return {};
   }
 
   template <class Integer>
-  ConversionError set_integer(const json::value& value,
-                              Setter<Integer> set_single,
-                              Setter<Integer> add) {
+  ConversionResult store_integer(const json::value& value,
+                                 Setter<Integer> set_single,
+                                 Setter<Integer> add) {
     const std::optional<Integer> number = to_integer<Integer>(value);
     return number ? store(*number, set_single, add)
                   : invalid_field_error(field_, "an integer within the range of its type");
   }
 
-  ConversionError set_message(const json::value& value) {
+  ConversionResult store_message(const json::value& value) {
     if (!value.is_object()) {
       return invalid_field_error(field_, "an object");
     }
-    return set_all(field_.is_repeated() ? *reflection_.AddMessage(&message_, &field_)
-                                        : *reflection_.MutableMessage(&message_, &field_),
-                   value.get_object());
+    return store_all(field_.is_repeated() ? *reflection_.AddMessage(&message_, &field_)
+                                          : *reflection_.MutableMessage(&message_, &field_),
+                     value.get_object());
   }
 
-  ConversionError set_string(const json::value& value) {
+  ConversionResult store_string(const json::value& value) {
     if (!value.is_string()) {
       return invalid_field_error(field_, "a string");
     }
     const std::string_view text = value.get_string();
     const bool is_bytes = field_.type() == FieldDescriptor::TYPE_BYTES;
     if (!is_bytes && text.size() > text_field_bytes_max) {
-      return request_too_large_error();
+      return std::unexpected(request_too_large_error());
     }
     std::optional<std::string> content =
         is_bytes ? net::decode_lenient_base64(text) : std::string(text);
@@ -164,18 +164,19 @@ class FieldSetter {
   }
 
   // As in etcd, an unknown name is ignored, and an unknown number is left to the method.
-  ConversionError set_enum(const json::value& value) {
+  ConversionResult store_enum(const json::value& value) {
     const json::string* name = value.if_string();
     if (name == nullptr || to_integer<int>(value)) {
-      return set_integer(value, &Reflection::SetEnumValue, &Reflection::AddEnumValue);
+      return store_integer(value, &Reflection::SetEnumValue, &Reflection::AddEnumValue);
     }
     const auto* known = field_.enum_type()->FindValueByName(std::string(std::string_view(*name)));
-    return known == nullptr
-               ? std::nullopt
-               : store(known->number(), &Reflection::SetEnumValue, &Reflection::AddEnumValue);
+    if (known == nullptr) {
+      return {};
+    }
+    return store(known->number(), &Reflection::SetEnumValue, &Reflection::AddEnumValue);
   }
 
-  ConversionError set_bool(const json::value& value) {
+  ConversionResult store_bool(const json::value& value) {
     const json::string* text = value.if_string();
     if (!value.is_bool() && (text == nullptr || (*text != "true" && *text != "false"))) {
       return invalid_field_error(field_, "true or false");
@@ -189,19 +190,19 @@ class FieldSetter {
   const Reflection& reflection_;
 };
 
-ConversionError add_request(JsonRequests& requests,
-                            const ProtoMessage& prototype,
-                            const json::object& object,
-                            const Options& options) {
+ConversionResult append_request(JsonRequests& requests,
+                                const ProtoMessage& prototype,
+                                const json::object& object,
+                                const Options& options) {
   std::unique_ptr<ProtoMessage> request(prototype.New());
-  if (ConversionError error = FieldSetter::set_all(*request, object)) {
-    return error;
+  if (auto stored = FieldSetter::store_all(*request, object); !stored) {
+    return stored;
   }
-  if (ConversionError error = check_request_size(*request, request->ByteSizeLong(), options)) {
-    return error;
+  if (auto fits = validate_request_size(*request, request->ByteSizeLong(), options); !fits) {
+    return fits;
   }
   requests.push_back(std::move(request));
-  return std::nullopt;
+  return {};
 }
 
 bool may_have_nested_txn(std::string_view body, const ProtoMessage& prototype) {
@@ -283,11 +284,11 @@ void append_message(std::string& out, const ProtoMessage& message) {
 
 }  // namespace
 
-std::variant<JsonRequests, grpc::Status> parse_json_requests(std::string_view body,
-                                                             const Method& method,
-                                                             const Options& options,
-                                                             net::ClientAccount& account,
-                                                             net::Charge& memory) {
+std::expected<JsonRequests, grpc::Status> parse_json_requests(std::string_view body,
+                                                              const Method& method,
+                                                              const Options& options,
+                                                              net::ClientAccount& account,
+                                                              net::Charge& memory) {
   constexpr std::size_t values_per_streamed_request = 4;
   const ProtoMessage& prototype = method.request_prototype();
   const std::size_t values_max = method.is_streaming
@@ -296,11 +297,11 @@ std::variant<JsonRequests, grpc::Status> parse_json_requests(std::string_view bo
   const std::size_t nested_max = std::max(values_max, nested_txn_fields_max(options));
   const std::size_t values = net::count_json_values(body, nested_max);
   if (values > nested_max || (values > values_max && !may_have_nested_txn(body, prototype))) {
-    return too_many_fields_error(prototype);
+    return std::unexpected(too_many_fields_error(prototype));
   }
   memory = account.try_charge_fields(values);
   if (!memory) {
-    return out_of_memory_error(account);
+    return std::unexpected(out_of_memory_error(account));
   }
   std::string_view remaining =
       body.substr(std::min(body.find_first_not_of(" \t\r\n"), body.size()));
@@ -333,9 +334,9 @@ std::variant<JsonRequests, grpc::Status> parse_json_requests(std::string_view bo
     if (ec) {
       return invalid_json_error("invalid JSON: " + ec.message());
     }
-    if (ConversionError error =
-            add_request(requests, prototype, parser.release().get_object(), options)) {
-      return *std::move(error);
+    if (auto appended = append_request(requests, prototype, parser.release().get_object(), options);
+        !appended) {
+      return std::unexpected(std::move(appended.error()));
     }
   }
   return requests;

@@ -5,10 +5,10 @@
 #include "net/http/message.hpp"
 
 #include <cstddef>
+#include <expected>
 #include <memory>
 #include <string>
 #include <string_view>
-#include <variant>
 #include <vector>
 
 // The JSON encoding of requests, responses and errors that etcd's JSON gateway uses.
@@ -26,11 +26,11 @@ using JsonRequests = std::vector<std::unique_ptr<ProtoMessage>>;
 // an object is malformed, is nested more than 32 levels deep, has a bytes field that is not padded
 // standard base64, or exceeds a limit of request_limits.hpp. Before parsing, the values are
 // counted and charged to `account`, in `memory`.
-std::variant<JsonRequests, grpc::Status> parse_json_requests(std::string_view body,
-                                                             const Method& method,
-                                                             const Options& options,
-                                                             net::ClientAccount& account,
-                                                             net::Charge& memory);
+std::expected<JsonRequests, grpc::Status> parse_json_requests(std::string_view body,
+                                                              const Method& method,
+                                                              const Options& options,
+                                                              net::ClientAccount& account,
+                                                              net::Charge& memory);
 
 // Serializes `message` in protobuf's JSON mapping, with the field names of the .proto file.
 std::string to_json(const ProtoMessage& message);

@@ -164,7 +164,8 @@ void handle_lease_grant(ServiceContext& context,
                         const pb::LeaseGrantRequest& request,
                         const Responder<pb::LeaseGrantResponse>& respond) {
   if (request.ttl() > ttl_seconds_max) {
-    return respond(etcd_error(grpc::StatusCode::out_of_range, "too large lease TTL"));
+    return respond(
+        std::unexpected(etcd_error(grpc::StatusCode::out_of_range, "too large lease TTL")));
   }
   // As in etcd, a lease outlasts an election.
   const std::chrono::seconds ttl =
@@ -178,10 +179,11 @@ void handle_lease_grant(ServiceContext& context,
         const auto* txn_response = std::get_if<kv::TxnResponse>(&result.body);
         const auto* error = std::get_if<kv::Error>(&result.body);
         if (error != nullptr && error->code == kv::ErrorCode::conflict) {
-          return respond(etcd_error(grpc::StatusCode::failed_precondition, "lease already exists"));
+          return respond(std::unexpected(
+              etcd_error(grpc::StatusCode::failed_precondition, "lease already exists")));
         }
         if (txn_response == nullptr) {
-          return respond(to_grpc_status(result.body));
+          return respond(std::unexpected(to_grpc_status(result.body)));
         }
         const auto& granted = std::get<kv::GrantLeaseResult>(txn_response->result.results.front());
         pb::LeaseGrantResponse response;
@@ -225,7 +227,7 @@ void handle_lease_time_to_live(ServiceContext& context,
               [send_response, respond](const replica::ClientResponse& result) {
                 const auto* leases = std::get_if<kv::LeasesResponse>(&result.body);
                 if (leases == nullptr && !std::holds_alternative<kv::NotFound>(result.body)) {
-                  return respond(to_grpc_status(result.body));
+                  return respond(std::unexpected(to_grpc_status(result.body)));
                 }
                 send_response(result, leases);
               });
@@ -239,7 +241,7 @@ void handle_lease_leases(ServiceContext& context,
               [self = context.shared_from_this(), respond](const replica::ClientResponse& result) {
                 const auto* leases = std::get_if<kv::LeasesResponse>(&result.body);
                 if (leases == nullptr) {
-                  return respond(to_grpc_status(result.body));
+                  return respond(std::unexpected(to_grpc_status(result.body)));
                 }
                 pb::LeaseLeasesResponse response;
                 self->write_header(*response.mutable_header(), result);

@@ -1,6 +1,5 @@
 #include "net/etcd/lock_election.hpp"
 
-#include "core/text/json_writer.hpp"
 #include "net/clients/request_cost.hpp"
 #include "net/etcd/range_output.hpp"
 #include "net/etcd/ranges.hpp"
@@ -12,6 +11,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <expected>
 #include <optional>
 #include <string>
 #include <utility>
@@ -47,10 +47,7 @@ SharedCharge try_reserve_memory(net::ClientAccount& account, std::size_t bytes) 
 
 // Returns "NAME/LEASE_ID", with the ID in hexadecimal and without leading zeros, as in etcd.
 std::string waiter_key(const std::string& name, LeaseId lease) {
-  std::string hex;
-  append_hex(hex, lease.value);
-  hex.erase(0, std::min(hex.find_first_not_of('0'), hex.size() - 1));
-  return fmt::format("{}/{}", name, hex);
+  return fmt::format("{}/{:x}", name, lease.value);
 }
 
 kv::Comparison create_revision_equals(const std::string& key, std::uint64_t revision) {
@@ -186,13 +183,16 @@ void read_leader(ServiceContext& context,
   read_contenders(context, std::move(request), {}, load);
 }
 
+// The last range response that a contender has read, or the reason why it has given up.
+using WaitResult = std::expected<replica::ClientResponse, grpc::Status>;
+
 // One contender for a lock or an election. It creates its key, waits until no older key remains
 // under the same name, and then calls `done` with the last range response, or with an error.
 // A Waiter that fails, or is destroyed while it waits, deletes its key. As in etcd, the key remains
 // until its lease ends if the outcome of the put is unknown.
 class Waiter : public std::enable_shared_from_this<Waiter> {
  public:
-  using DoneCallback = std::function<void(std::variant<replica::ClientResponse, grpc::Status>)>;
+  using DoneCallback = std::function<void(WaitResult)>;
 
   Waiter(std::shared_ptr<ServiceContext> context,
          net::ClientAccount& account,
@@ -240,7 +240,7 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
   void on_lease_granted(const kv::Response& body) {
     const auto* granted = std::get_if<kv::TxnResponse>(&body);
     if (granted == nullptr) {
-      return finish(to_grpc_status(body));
+      return finish(std::unexpected(to_grpc_status(body)));
     }
     lease = std::get<kv::GrantLeaseResult>(granted->result.results.front()).id;
     create_key();
@@ -251,7 +251,7 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
     if (is_compacted(body)) {
       read_waiters();
     } else {
-      finish(to_grpc_status(body));
+      finish(std::unexpected(to_grpc_status(body)));
     }
   }
 
@@ -262,8 +262,8 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
     }
   }
 
-  void finish(std::variant<replica::ClientResponse, grpc::Status> outcome) {
-    if (std::holds_alternative<grpc::Status>(outcome)) {
+  void finish(WaitResult outcome) {
+    if (!outcome) {
       withdraw();
     }
     must_withdraw_ = false;
@@ -295,7 +295,7 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
                          if (put != nullptr) {
                            self->on_key_written(*put);
                          } else {
-                           self->finish(to_grpc_status(result.body));
+                           self->finish(std::unexpected(to_grpc_status(result.body)));
                          }
                        } else if (put != nullptr && put->result.succeeded) {
                          withdraw_key(*context, own_key, put->revision, memory);
@@ -331,7 +331,8 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
       return on_failure(waiters.result.body);
     }
     if (!waiters.has_own_key) {
-      return finish(grpc::Status{grpc::StatusCode::unknown, "mutex: session is expired"});
+      return finish(
+          std::unexpected(grpc::Status{grpc::StatusCode::unknown, "mutex: session is expired"}));
     }
     must_withdraw_ = waiters.predecessor.has_value();
     if (waiters.predecessor) {
@@ -415,7 +416,7 @@ class AcquireHandler final : public UnaryHandler<Request, Response> {
         this->try_charge_request(name_bytes + value_of(request).size());
     SharedCharge memory = try_reserve_memory(this->account(), name_bytes);
     if (charges == nullptr || memory == nullptr) {
-      return this->respond(to_grpc_status(kv::Error{kv::ErrorCode::busy, ""}));
+      return this->respond(std::unexpected(to_grpc_status(kv::Error{kv::ErrorCode::busy, ""})));
     }
     waiter_ = std::make_shared<Waiter>(
         this->context().shared_from_this(),
@@ -423,17 +424,15 @@ class AcquireHandler final : public UnaryHandler<Request, Response> {
         request.name(),
         value_of(request),
         LeaseId{static_cast<std::uint64_t>(request.lease())},
-        this->if_alive([this](const std::variant<replica::ClientResponse, grpc::Status>& outcome) {
-          on_wait_over(outcome);
-        }));
+        this->if_alive([this](const WaitResult& outcome) { on_wait_over(outcome); }));
     waiter_->start(std::move(charges), std::move(memory));
   }
 
-  void on_wait_over(const std::variant<replica::ClientResponse, grpc::Status>& outcome) {
-    if (const auto* error = std::get_if<grpc::Status>(&outcome)) {
-      return this->respond(*error);
+  void on_wait_over(const WaitResult& outcome) {
+    if (!outcome) {
+      return this->respond(std::unexpected(outcome.error()));
     }
-    const auto& result = std::get<replica::ClientResponse>(outcome);
+    const replica::ClientResponse& result = *outcome;
     Response response;
     this->context().write_header(*response.mutable_header(),
                                  result,
@@ -452,7 +451,8 @@ void submit_if_leader(ServiceContext& context,
                       kv::Operation operation,
                       const Responder<ProtoResponse>& respond) {
   if (!request.has_leader()) {
-    return respond(grpc::Status{grpc::StatusCode::unknown, R"("leader" field must be provided)"});
+    return respond(std::unexpected(
+        grpc::Status{grpc::StatusCode::unknown, R"("leader" field must be provided)"}));
   }
   const pb::LeaderKey& leader = request.leader();
   kv::Txn txn;
@@ -464,7 +464,8 @@ void submit_if_leader(ServiceContext& context,
              respond,
              [respond](ProtoResponse response, const kv::TxnResponse& txn_response) {
                if (!txn_response.result.succeeded) {
-                 return respond(grpc::Status{grpc::StatusCode::unknown, "election: not leader"});
+                 return respond(std::unexpected(
+                     grpc::Status{grpc::StatusCode::unknown, "election: not leader"}));
                }
                respond(std::move(response));
              });
@@ -624,10 +625,11 @@ void handle_leader(ServiceContext& context,
               {.range = waiter_range(request.name())},
               [self = context.shared_from_this(), respond](const Contenders& candidates) {
                 if (candidates.range() == nullptr) {
-                  return respond(to_grpc_status(candidates.result.body));
+                  return respond(std::unexpected(to_grpc_status(candidates.result.body)));
                 }
                 if (!candidates.oldest) {
-                  return respond(grpc::Status{grpc::StatusCode::unknown, "election: no leader"});
+                  return respond(std::unexpected(
+                      grpc::Status{grpc::StatusCode::unknown, "election: no leader"}));
                 }
                 pb::LeaderResponse response;
                 self->write_header(

@@ -29,7 +29,7 @@ void when_recovered(ServiceContext& context,
       [self = context.shared_from_this(), respond, next](const replica::ClientResponse& result) {
         const auto* status = std::get_if<kv::StatusResponse>(&result.body);
         if (status == nullptr) {
-          return respond(to_grpc_status(result.body));
+          return respond(std::unexpected(to_grpc_status(result.body)));
         }
         if (!status->is_recovering()) {
           return next(result);
@@ -39,7 +39,7 @@ void when_recovered(ServiceContext& context,
                        if (std::holds_alternative<kv::TxnResponse>(read.body)) {
                          when_recovered(*self, respond, next);
                        } else {
-                         respond(to_grpc_status(read.body));
+                         respond(std::unexpected(to_grpc_status(read.body)));
                        }
                      });
       });
@@ -84,7 +84,7 @@ void list_alarms(ServiceContext& context,
         if (std::holds_alternative<kv::MembersResponse>(result.body)) {
           with_status(*self, respond, fill);
         } else {
-          respond(to_grpc_status(result.body));
+          respond(std::unexpected(to_grpc_status(result.body)));
         }
       });
 }
@@ -125,7 +125,7 @@ void raise_alarm(ServiceContext& context,
         if (std::holds_alternative<kv::AppliedResponse>(result.body)) {
           find_alarm(*self, alarm, respond);
         } else {
-          respond(to_grpc_status(result.body));
+          respond(std::unexpected(to_grpc_status(result.body)));
         }
       });
 }
@@ -135,9 +135,8 @@ void disarm_alarm(ServiceContext& context,
                   const kv::Alarm& alarm,
                   const Responder<pb::AlarmResponse>& respond) {
   const auto disarm = [self = context.shared_from_this(), alarm, respond](
-                          const std::variant<pb::AlarmResponse, grpc::Status>& found) {
-    const auto* response = std::get_if<pb::AlarmResponse>(&found);
-    if (response == nullptr || response->alarms().empty()) {
+                          const std::expected<pb::AlarmResponse, grpc::Status>& found) {
+    if (!found || found->alarms().empty()) {
       return respond(found);
     }
     self->submit(kv::AlarmRequest{alarm, false},
@@ -145,7 +144,7 @@ void disarm_alarm(ServiceContext& context,
                    if (std::holds_alternative<kv::AppliedResponse>(result.body)) {
                      respond(found);
                    } else {
-                     respond(to_grpc_status(result.body));
+                     respond(std::unexpected(to_grpc_status(result.body)));
                    }
                  });
   };
@@ -205,7 +204,7 @@ void handle_alarm(ServiceContext& context,
   admin->authenticate(
       [self = context.for_client(admin), change, alarm, respond](const auth::AuthResult& error) {
         if (error) {
-          respond(to_grpc_status(*error));
+          respond(std::unexpected(to_grpc_status(*error)));
         } else {
           change(*self, alarm, respond);
         }
@@ -234,7 +233,7 @@ void handle_hash_kv(ServiceContext& context,
                         respond](const replica::ClientResponse& result) {
     const auto* range = std::get_if<kv::RangeResponse>(&result.body);
     if (range == nullptr) {
-      return respond(to_grpc_status(result.body));
+      return respond(std::unexpected(to_grpc_status(result.body)));
     }
     // A compaction may have passed the revision during the scan.
     const auto compacted =

@@ -33,7 +33,7 @@ class FunctionHandler final : public UnaryHandler<Request, Response> {
   void on_request(const Request& request) override {
     function(this->context(),
              request,
-             this->if_alive([this](std::variant<Response, grpc::Status>&& result) {
+             this->if_alive([this](std::expected<Response, grpc::Status>&& result) {
                this->respond(std::move(result));
              }));
   }

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <limits>
 #include <memory>
+#include <optional>
 #include <utility>
 
 namespace graftd::etcd {
@@ -32,8 +33,8 @@ kv::RangeRequest first_page_request(const pb::RangeRequest& request, kv::RangeOp
 class RangeHandler final : public ResultHandler {
   void dispatch(const ProtoMessage& message) override {
     const auto& request = static_cast<const pb::RangeRequest&>(message);
-    if (std::optional<grpc::Status> error = validate_range(request)) {
-      return finish(*std::move(error));
+    if (auto valid = require_valid_range(request); !valid) {
+      return finish(std::move(valid.error()));
     }
     options_ = RangeOptions(request);
     read_ = to_range_op(request);
@@ -62,8 +63,8 @@ class RangeStreamHandler final : public ResultHandler {
       return;  // The method has one request; any others are ignored.
     }
     const auto& request = static_cast<const pb::RangeRequest&>(message);
-    if (std::optional<grpc::Status> error = validate_range(request)) {
-      return finish(*std::move(error));
+    if (auto valid = require_valid_range(request); !valid) {
+      return finish(std::move(valid.error()));
     }
     const RangeOptions options(request);
     if (options.needs_sort() || options.has_revision_filter()) {
@@ -170,15 +171,15 @@ void write_key_value(pb::KeyValue& out, const kv::KeyValue& kv) {
   out.set_lease(static_cast<std::int64_t>(versioned.metadata.lease.value));
 }
 
-std::optional<grpc::Status> validate_range(const pb::RangeRequest& request) {
+std::expected<void, grpc::Status> require_valid_range(const pb::RangeRequest& request) {
   if (request.key().empty()) {
-    return etcd_error(grpc::StatusCode::invalid_argument, "key is not provided");
+    return std::unexpected(etcd_error(grpc::StatusCode::invalid_argument, "key is not provided"));
   }
   if (!pb::RangeRequest::SortOrder_IsValid(request.sort_order()) ||
       !pb::RangeRequest::SortTarget_IsValid(request.sort_target())) {
-    return etcd_error(grpc::StatusCode::invalid_argument, "invalid sort option");
+    return std::unexpected(etcd_error(grpc::StatusCode::invalid_argument, "invalid sort option"));
   }
-  return std::nullopt;
+  return {};
 }
 
 kv::RangeOp to_range_op(const pb::RangeRequest& request) {

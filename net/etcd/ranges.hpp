@@ -4,8 +4,8 @@
 #include "net/etcd/handler.hpp"
 #include "net/etcd/response_encoder.hpp"
 
+#include <expected>
 #include <memory>
-#include <optional>
 
 // The Range and RangeStream methods of etcd's KV service, and the conversions of key ranges and
 // key-value pairs that other methods share.
@@ -20,9 +20,8 @@ kv::KeyRange to_key_range(const std::string& key, const std::string& end);
 // Copies the key, value, revisions, version and lease of `kv` into etcd's KeyValue message.
 void write_key_value(etcdserverpb::KeyValue& out, const kv::KeyValue& kv);
 
-// Returns INVALID_ARGUMENT if the request has an empty key or an unknown sort option,
-// or nullopt if it is valid.
-std::optional<grpc::Status> validate_range(const etcdserverpb::RangeRequest& request);
+// Fails with INVALID_ARGUMENT if the request has an empty key or an unknown sort option.
+std::expected<void, grpc::Status> require_valid_range(const etcdserverpb::RangeRequest& request);
 
 // Converts a validated range request to the read that the store executes. The read has no limit if
 // the request has a sort order or a revision filter, because etcd applies those before the limit.

@@ -139,12 +139,15 @@ grpc::Status too_many_fields_error(const google::protobuf::Message& request) {
              : request_too_large_error();
 }
 
-std::optional<grpc::Status> check_request_size(const google::protobuf::Message& request,
-                                               std::size_t bytes,
-                                               const Options& options) {
+std::expected<void, grpc::Status> validate_request_size(const google::protobuf::Message& request,
+                                                        std::size_t bytes,
+                                                        const Options& options) {
   const bool fits = bytes <= options.request_bytes_max ||
                     (bytes <= message_bytes_max(options.request_bytes_max) && is_read(request));
-  return fits ? std::nullopt : std::optional(request_too_large_error());
+  if (!fits) {
+    return std::unexpected(request_too_large_error());
+  }
+  return {};
 }
 
 grpc::Status out_of_memory_error(const net::ClientAccount& account) {
@@ -152,34 +155,34 @@ grpc::Status out_of_memory_error(const net::ClientAccount& account) {
           "graftd: " + account.describe_refusal(net::Resource::memory)};
 }
 
-std::optional<grpc::Status> parse_request(std::string_view bytes,
-                                          const Options& options,
-                                          net::ClientAccount& account,
-                                          net::Charge& memory,
-                                          google::protobuf::Message& request) {
+std::expected<void, grpc::Status> decode_request(std::string_view bytes,
+                                                 const Options& options,
+                                                 net::ClientAccount& account,
+                                                 net::Charge& memory,
+                                                 google::protobuf::Message& request) {
   FieldScanner scanner(options);
   switch (scanner.scan(bytes, *request.GetDescriptor())) {
     case FieldScanner::Result::ok:
       break;
     case FieldScanner::Result::malformed:
-      return malformed_request_error();
+      return std::unexpected(malformed_request_error());
     case FieldScanner::Result::too_many_fields:
-      return too_many_fields_error(request);
+      return std::unexpected(too_many_fields_error(request));
     case FieldScanner::Result::text_too_long:
-      return request_too_large_error();
+      return std::unexpected(request_too_large_error());
   }
   memory = account.try_charge_fields(scanner.fields());
   if (!memory) {
-    return out_of_memory_error(account);
+    return std::unexpected(out_of_memory_error(account));
   }
   if (!parse_message(bytes, request)) {
-    return malformed_request_error();
+    return std::unexpected(malformed_request_error());
   }
   // Discarding visits the message by reflection, which is too slow for every small request.
   if (constexpr std::size_t kept_bytes_max = 512; bytes.size() > kept_bytes_max) {
     request.DiscardUnknownFields();
   }
-  return check_request_size(request, bytes.size(), options);
+  return validate_request_size(request, bytes.size(), options);
 }
 
 }  // namespace graftd::etcd

@@ -3,8 +3,8 @@
 #include "net/etcd/service_context.hpp"
 
 #include <cstddef>
+#include <expected>
 #include <google/protobuf/message.h>
-#include <optional>
 #include <string_view>
 
 // The limits on the size and the structure of etcd requests, for gRPC and the JSON gateway alike.
@@ -36,21 +36,21 @@ grpc::Status request_too_large_error();
 // Returns the error for a request of the same type as `request` that has too many fields.
 grpc::Status too_many_fields_error(const google::protobuf::Message& request);
 
-// Returns an error if `request`, which has `bytes` in protobuf's binary format, is too large.
-std::optional<grpc::Status> check_request_size(const google::protobuf::Message& request,
-                                               std::size_t bytes,
-                                               const Options& options);
+// Fails if `request`, which has `bytes` in protobuf's binary format, is too large.
+std::expected<void, grpc::Status> validate_request_size(const google::protobuf::Message& request,
+                                                        std::size_t bytes,
+                                                        const Options& options);
 
 // Returns the error for a request for which `account` has refused the memory.
 grpc::Status out_of_memory_error(const net::ClientAccount& account);
 
-// Parses `bytes`, in protobuf's binary format, into `request` and drops unknown fields. Returns an
-// error if the request is malformed or exceeds a limit. Two bytes of input can make the parser
-// allocate a hundred, so the fields are first counted and charged to `account`, in `memory`.
-std::optional<grpc::Status> parse_request(std::string_view bytes,
-                                          const Options& options,
-                                          net::ClientAccount& account,
-                                          net::Charge& memory,
-                                          google::protobuf::Message& request);
+// Parses `bytes`, in protobuf's binary format, into `request` and drops unknown fields. Fails if
+// the request is malformed or exceeds a limit. Two bytes of input can make the parser allocate a
+// hundred, so the fields are first counted and charged to `account`, in `memory`.
+std::expected<void, grpc::Status> decode_request(std::string_view bytes,
+                                                 const Options& options,
+                                                 net::ClientAccount& account,
+                                                 net::Charge& memory,
+                                                 google::protobuf::Message& request);
 
 }  // namespace graftd::etcd

@@ -4,6 +4,7 @@
 #include "net/etcd/methods.hpp"
 
 #include <chrono>
+#include <optional>
 #include <utility>
 
 namespace graftd::etcd {
@@ -57,13 +58,14 @@ bool StartGate::try_release(const Call& call, Instant now) const {
   }
   const Service service = context_.member_service();
   if (service.has(ServiceState::stopping)) {
-    call.done(to_grpc_status(replica::unavailable_error(ServiceState::stopping)));
+    call.on_released(
+        std::unexpected(to_grpc_status(replica::unavailable_error(ServiceState::stopping))));
   } else if (now >= call.deadline || call.account->is_abandoned()) {
     const bool still_waits = !admits(*call.method, call.requires_leader);
     const ServiceState cause = still_waits ? service.admission_state() : ServiceState::recovering;
-    call.done(to_grpc_status(replica::unavailable_error(cause)));
+    call.on_released(std::unexpected(to_grpc_status(replica::unavailable_error(cause))));
   } else if (admits(*call.method, call.requires_leader)) {
-    call.done(std::nullopt);
+    call.on_released({});
   } else {
     return false;
   }

@@ -2,9 +2,9 @@
 
 #include "net/etcd/service_context.hpp"
 
+#include <expected>
 #include <functional>
 #include <memory>
-#include <optional>
 #include <vector>
 
 namespace graftd::etcd {
@@ -21,8 +21,8 @@ class StartGate {
     Instant deadline = Instant::max();
     std::shared_ptr<net::ClientAccount> account;
     std::weak_ptr<const void> owner;  // The call is dropped once this has expired.
-    // Receives nullopt if the call may begin, or else the status with which it must fail.
-    std::function<void(const std::optional<grpc::Status>&)> done;
+    // Receives success if the call may begin, or else the status with which it must fail.
+    std::function<void(const std::expected<void, grpc::Status>&)> on_released;
   };
 
   // `context` must outlive every call of this object, and its timer.

@@ -21,7 +21,7 @@ void submit_txn(ServiceContext& context,
                      const replica::ClientResponse& result) {
                    const auto* txn_response = std::get_if<kv::TxnResponse>(&result.body);
                    if (txn_response == nullptr) {
-                     return respond(to_grpc_status(result.body));
+                     return respond(std::unexpected(to_grpc_status(result.body)));
                    }
                    ProtoResponse response;
                    self->write_header(*response.mutable_header(), result, txn_response->revision);

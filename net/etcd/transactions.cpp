@@ -18,8 +18,8 @@ class DeleteRangeHandler final : public ResultHandler {
   void dispatch(const ProtoMessage& message) override {
     request_ = static_cast<const pb::DeleteRangeRequest&>(message);
     kv::TxnRequest txn{.txn = {}, .paging = kv::Paging::pinned};
-    if (ValidationError error = add_operation(txn.txn.then_ops, request_)) {
-      return finish(*std::move(error));
+    if (auto appended = append_operation(txn.txn.then_ops, request_); !appended) {
+      return finish(std::move(appended.error()));
     }
     context().submit(std::move(txn), if_alive([this](const replica::ClientResponse& result) {
                        on_result(result);
@@ -42,10 +42,11 @@ class DeleteRangeHandler final : public ResultHandler {
 class TxnHandler final : public ResultHandler {
   void dispatch(const ProtoMessage& message) override {
     const auto& request = static_cast<const pb::TxnRequest&>(message);
-    kv::TxnRequest txn{.txn = {}, .paging = kv::Paging::pinned};
-    if (ValidationError error = convert_txn(txn.txn, request, context().options().txn_ops_max)) {
-      return finish(*std::move(error));
+    auto converted = to_store_txn(request, context().options().txn_ops_max);
+    if (!converted) {
+      return finish(std::move(converted.error()));
     }
+    kv::TxnRequest txn{.txn = *std::move(converted), .paging = kv::Paging::pinned};
     can_write_ = !kv::is_read_only(txn.txn);
     if (!can_write_ && is_serializable(request)) {
       txn.consistency = kv::ReadConsistency::local;
@@ -102,7 +103,7 @@ void submit_write(ServiceContext& context,
       [self = context.shared_from_this(), respond](const replica::ClientResponse& result) {
         const auto* applied = std::get_if<kv::AppliedResponse>(&result.body);
         if (applied == nullptr) {
-          return respond(to_grpc_status(result.body));
+          return respond(std::unexpected(to_grpc_status(result.body)));
         }
         ProtoResponse response;
         self->write_header(*response.mutable_header(), result, applied->revision);
@@ -117,8 +118,8 @@ void handle_put(ServiceContext& context,
                 const pb::PutRequest& request,
                 const Responder<pb::PutResponse>& respond) {
   std::vector<kv::Operation> operations;
-  if (ValidationError error = add_operation(operations, request)) {
-    return respond(*std::move(error));
+  if (auto appended = append_operation(operations, request); !appended) {
+    return respond(std::unexpected(std::move(appended.error())));
   }
   auto* op = std::get_if<kv::PutOp>(&operations.front());
   if (op != nullptr && op->lease == LeaseId{}) {
@@ -149,7 +150,7 @@ void handle_compact(ServiceContext& context,
                     const pb::CompactionRequest& request,
                     const Responder<pb::CompactionResponse>& respond) {
   if (request.revision() < 0) {
-    return respond(to_grpc_status(kv::Error{kv::ErrorCode::compacted, ""}));
+    return respond(std::unexpected(to_grpc_status(kv::Error{kv::ErrorCode::compacted, ""})));
   }
   submit_write(context,
                kv::CompactRequest{Revision{static_cast<std::uint64_t>(request.revision())}},

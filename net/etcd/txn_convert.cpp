@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
+#include <optional>
 #include <utility>
 
 namespace graftd::etcd {
@@ -84,51 +85,48 @@ kv::Comparison to_comparison(const pb::Compare& request) {
   return comparison;
 }
 
-ValidationError add_operations(std::vector<kv::Operation>& out,
-                               const google::protobuf::RepeatedPtrField<pb::RequestOp>& ops,
-                               int ops_max,
-                               int depth) {
-  for (const pb::RequestOp& op : ops) {
-    ValidationError error;
-    switch (op.request_case()) {
-      case pb::RequestOp::kRequestRange:
-        error = validate_range(op.request_range());
+std::expected<void, grpc::Status> append_request_op(std::vector<kv::Operation>& out,
+                                                    const pb::RequestOp& op,
+                                                    int ops_max,
+                                                    int depth) {
+  switch (op.request_case()) {
+    case pb::RequestOp::kRequestRange: {
+      auto valid = require_valid_range(op.request_range());
+      if (valid) {
         out.emplace_back(to_range_op(op.request_range()));
-        break;
-      case pb::RequestOp::kRequestPut:
-        error = add_operation(out, op.request_put());
-        break;
-      case pb::RequestOp::kRequestDeleteRange:
-        error = add_operation(out, op.request_delete_range());
-        break;
-      case pb::RequestOp::kRequestTxn: {
-        kv::Txn nested;
-        error = convert_txn(nested, op.request_txn(), ops_max, depth + 1);
-        out.emplace_back(kv::NestedTxn{kv::vector_of(std::move(nested))});
-        break;
       }
-      case pb::RequestOp::REQUEST_NOT_SET:
-        error = etcd_error(grpc::StatusCode::invalid_argument, "key not found");
-        break;
+      return valid;
     }
-    if (error) {
-      return error;
+    case pb::RequestOp::kRequestPut:
+      return append_operation(out, op.request_put());
+    case pb::RequestOp::kRequestDeleteRange:
+      return append_operation(out, op.request_delete_range());
+    case pb::RequestOp::kRequestTxn: {
+      auto nested = to_store_txn(op.request_txn(), ops_max, depth + 1);
+      if (!nested) {
+        return std::unexpected(std::move(nested.error()));
+      }
+      out.emplace_back(kv::NestedTxn{kv::vector_of(*std::move(nested))});
+      return {};
     }
+    case pb::RequestOp::REQUEST_NOT_SET:
+      break;
   }
-  return std::nullopt;
+  return std::unexpected(etcd_error(grpc::StatusCode::invalid_argument, "key not found"));
 }
 
 }  // namespace
 
-ValidationError add_operation(std::vector<kv::Operation>& out, const pb::PutRequest& request) {
+std::expected<void, grpc::Status> append_operation(std::vector<kv::Operation>& out,
+                                                   const pb::PutRequest& request) {
   if (request.key().empty()) {
-    return missing_key_error();
+    return std::unexpected(missing_key_error());
   }
   if (request.ignore_value() && !request.value().empty()) {
-    return etcd_error(grpc::StatusCode::invalid_argument, "value is provided");
+    return std::unexpected(etcd_error(grpc::StatusCode::invalid_argument, "value is provided"));
   }
   if (request.ignore_lease() && request.lease() != 0) {
-    return etcd_error(grpc::StatusCode::invalid_argument, "lease is provided");
+    return std::unexpected(etcd_error(grpc::StatusCode::invalid_argument, "lease is provided"));
   }
   const LeaseId lease{static_cast<std::uint64_t>(request.lease())};
   if (request.prev_kv()) {
@@ -142,39 +140,47 @@ ValidationError add_operation(std::vector<kv::Operation>& out, const pb::PutRequ
   } else {
     out.emplace_back(kv::PutOp{request.key(), request.value(), lease});
   }
-  return std::nullopt;
+  return {};
 }
 
-ValidationError add_operation(std::vector<kv::Operation>& out,
-                              const pb::DeleteRangeRequest& request) {
+std::expected<void, grpc::Status> append_operation(std::vector<kv::Operation>& out,
+                                                   const pb::DeleteRangeRequest& request) {
   if (request.key().empty()) {
-    return missing_key_error();
+    return std::unexpected(missing_key_error());
   }
   kv::KeyRange range = to_key_range(request.key(), request.range_end());
   if (request.prev_kv()) {
     out.emplace_back(kv::RangeOp{.range = range});
   }
   out.emplace_back(kv::DeleteRangeOp{.range = std::move(range)});
-  return std::nullopt;
+  return {};
 }
 
-ValidationError convert_txn(kv::Txn& out, const pb::TxnRequest& request, int ops_max, int depth) {
+std::expected<kv::Txn, grpc::Status> to_store_txn(const pb::TxnRequest& request,
+                                                  int ops_max,
+                                                  int depth) {
   const int count =
       std::max({request.compare_size(), request.success_size(), request.failure_size()});
   if (count > ops_max || depth > kv::txn_depth_max) {
-    return etcd_error(grpc::StatusCode::invalid_argument, "too many operations in txn request");
+    return std::unexpected(
+        etcd_error(grpc::StatusCode::invalid_argument, "too many operations in txn request"));
   }
+  kv::Txn txn;
   for (const pb::Compare& compare : request.compare()) {
     if (compare.key().empty()) {
-      return missing_key_error();
+      return std::unexpected(missing_key_error());
     }
-    out.comparisons.push_back(to_comparison(compare));
+    txn.comparisons.push_back(to_comparison(compare));
   }
-  if (ValidationError error =
-          add_operations(out.then_ops, request.success(), ops_max - count, depth)) {
-    return error;
+  for (const auto& [branch, ops] : {std::pair(&txn.then_ops, &request.success()),
+                                    std::pair(&txn.else_ops, &request.failure())}) {
+    for (const pb::RequestOp& op : *ops) {
+      if (auto appended = append_request_op(*branch, op, ops_max - count, depth); !appended) {
+        return std::unexpected(std::move(appended.error()));
+      }
+    }
   }
-  return add_operations(out.else_ops, request.failure(), ops_max - count, depth);
+  return txn;
 }
 
 void add_result_fields(ResponseEncoder& out,

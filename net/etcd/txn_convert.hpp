@@ -4,7 +4,7 @@
 #include "net/etcd/handler.hpp"
 #include "net/etcd/response_encoder.hpp"
 
-#include <optional>
+#include <expected>
 #include <span>
 #include <vector>
 
@@ -14,31 +14,27 @@
 
 namespace graftd::etcd {
 
-// The status with which an invalid request is rejected, or nullopt if the request is valid.
-using ValidationError = std::optional<grpc::Status>;
 // Validates a put and appends its store operations to `out`: a read of the key if prev_kv is set,
-// then the write. Returns the error, or nullopt on success.
-ValidationError add_operation(std::vector<kv::Operation>& out,
-                              const etcdserverpb::PutRequest& request);
+// then the write.
+std::expected<void, grpc::Status> append_operation(std::vector<kv::Operation>& out,
+                                                   const etcdserverpb::PutRequest& request);
 // Validates a delete and appends its store operations to `out`: a read of the range if prev_kv is
-// set, then the delete. Returns an error if the key is empty, otherwise nullopt.
-ValidationError add_operation(std::vector<kv::Operation>& out,
-                              const etcdserverpb::DeleteRangeRequest& request);
-// Validates an etcd transaction, including nested ones, and converts it into `out`. Returns nullopt
-// on success, or the first error, after which `out` is incomplete. As in etcd, a nested
-// transaction may have `ops_max` minus the longest list of the enclosing one. `depth` is the
-// number of enclosing transactions.
-ValidationError convert_txn(kv::Txn& out,
-                            const etcdserverpb::TxnRequest& request,
-                            int ops_max,
-                            int depth = 0);
+// set, then the delete. Fails if the key is empty.
+std::expected<void, grpc::Status> append_operation(std::vector<kv::Operation>& out,
+                                                   const etcdserverpb::DeleteRangeRequest& request);
+// Validates an etcd transaction, including nested ones, and returns the store's form of it, or the
+// first error. As in etcd, a nested transaction may have `ops_max` minus the longest list of the
+// enclosing one. `depth` is the number of enclosing transactions.
+std::expected<kv::Txn, grpc::Status> to_store_txn(const etcdserverpb::TxnRequest& request,
+                                                  int ops_max,
+                                                  int depth = 0);
 
 // Returns true if `request` has a range, and all its operations are serializable ranges or nested
 // transactions of such ranges.
 bool is_serializable(const etcdserverpb::TxnRequest& request);
 
 // Adds the fields of a DeleteRangeResponse that follow its header. `results` are those of the
-// operations that add_operation() made from `request`.
+// operations that append_operation() made from `request`.
 void add_result_fields(ResponseEncoder& out,
                        const etcdserverpb::DeleteRangeRequest& request,
                        std::span<const kv::OperationResult> results);

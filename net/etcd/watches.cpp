@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <expected>
 #include <list>
 
 // One Watch stream of the etcd API. Its watches are cursors in a WatchSet, whose events are read
@@ -88,7 +89,7 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
     pb::WatchRequest::RequestUnionCase kind = pb::WatchRequest::REQUEST_UNION_NOT_SET;
     std::int64_t watch_id = 0;
     service::WatchOptions options{};
-    std::string rejection{};  // Why the watch cannot be created; empty if it can.
+    std::expected<void, std::string> validity{};  // The error is why the watch cannot be created.
     net::Charge charge{};
   };
 
@@ -119,8 +120,8 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
       wants_stamps_ = wants_stamps_ || request.create_request().stamps();
       service::WatchOptions options =
           to_watch_options(request.create_request(), context().options().watch_progress_interval);
-      queued.rejection = rejection_reason(request.create_request(), options.range);
-      if (queued.rejection.empty()) {
+      queued.validity = validate_create(request.create_request(), options.range);
+      if (queued.validity) {
         queued.options = std::move(options);
       }
     }
@@ -184,19 +185,19 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
 
   // ---- requests ----
 
-  // Returns the reason for rejecting the request, or an empty string.
-  static std::string rejection_reason(const pb::WatchCreateRequest& request,
-                                      const kv::KeyRange& range) {
+  // Fails with the reason for rejecting the request.
+  static std::expected<void, std::string> validate_create(const pb::WatchCreateRequest& request,
+                                                          const kv::KeyRange& range) {
     if (request.start_revision() < 0) {
-      return to_grpc_status(kv::Error{kv::ErrorCode::compacted, ""}).message;
+      return std::unexpected(to_grpc_status(kv::Error{kv::ErrorCode::compacted, ""}).message);
     }
     if (range.to && *range.to <= range.from) {
-      return "mvcc: watcher range is empty";
+      return std::unexpected("mvcc: watcher range is empty");
     }
     if (request.watch_id() == no_watch) {
-      return "graftd: the watch ID -1 is reserved; choose another one";
+      return std::unexpected("graftd: the watch ID -1 is reserved; choose another one");
     }
-    return "";
+    return {};
   }
 
   // Only the requests that have already arrived may use the revision that is read now.
@@ -219,7 +220,7 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
     const auto held = std::make_shared<std::size_t>(0);
     for (const QueuedRequest& request : requests_) {
       // Otherwise a client could cause a compaction with a watch that is then denied.
-      if (request.kind == pb::WatchRequest::kCreateRequest && request.rejection.empty() &&
+      if (request.kind == pb::WatchRequest::kCreateRequest && request.validity &&
           !client().authorize_watch(request.options.range)) {
         ++*held;
         context().ask_fault(NewWatch{request.options.range, request.options.start_revision},
@@ -285,11 +286,11 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
 
   void create(QueuedRequest request, const replica::ClientResponse& state) {
     std::int64_t id = request.watch_id;
-    if (request.rejection.empty() && id != 0 && watches_->contains(id)) {
-      request.rejection = "mvcc: duplicate watch ID provided on the WatchStream";
+    if (request.validity && id != 0 && watches_->contains(id)) {
+      request.validity = std::unexpected("mvcc: duplicate watch ID provided on the WatchStream");
     }
-    if (!request.rejection.empty()) {
-      return queue_cancel(no_watch, state, request.rejection);
+    if (!request.validity) {
+      return queue_cancel(no_watch, state, request.validity.error());
     }
     while (id == 0 && watches_->contains(next_id_)) {
       ++next_id_;

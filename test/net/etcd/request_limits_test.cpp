@@ -8,9 +8,9 @@
 
 #include <doctest/doctest.h>
 
+#include <expected>
 #include <google/protobuf/util/json_util.h>
 #include <string>
-#include <variant>
 
 // Tests the limits on parsing etcd requests, and the conversion between JSON and protobuf.
 
@@ -45,15 +45,15 @@ std::shared_ptr<net::ClientAccount> make_account(std::size_t memory_bytes = 1 <<
       ->open_account("127.0.0.1:1", {});
 }
 
-std::optional<grpc::Status> parse_binary(const std::string& bytes, ProtoMessage& request) {
+std::expected<void, grpc::Status> decode_binary(const std::string& bytes, ProtoMessage& request) {
   net::Charge memory;
-  return parse_request(bytes, Options(), *make_account(), memory, request);
+  return decode_request(bytes, Options(), *make_account(), memory, request);
 }
 
 template <class Request>
 std::string binary_error(const std::string& bytes) {
   Request request;
-  return parse_binary(bytes, request).value_or(grpc::Status{}).message;
+  return decode_binary(bytes, request).error_or(grpc::Status{}).message;
 }
 
 // Returns the first request of `body` as JSON, or the error message.
@@ -61,8 +61,7 @@ std::string reencode_json(std::string_view path, const std::string& body) {
   net::Charge memory;
   const auto parsed =
       parse_json_requests(body, *find_method_by_path(path), Options(), *make_account(), memory);
-  const auto* error = std::get_if<grpc::Status>(&parsed);
-  return error != nullptr ? error->message : to_json(*std::get<JsonRequests>(parsed).front());
+  return parsed ? to_json(*parsed->front()) : parsed.error().message;
 }
 
 }  // namespace
@@ -70,7 +69,7 @@ std::string reencode_json(std::string_view path, const std::string& body) {
 TEST_CASE("a protobuf request with too many fields is rejected before it is parsed") {
   const std::string empty_operations = repeat_text(wire_field(2, ""), 100'000);
   pb::TxnRequest request;
-  CHECK(parse_binary(empty_operations, request).value().message == too_many_operations);
+  CHECK(decode_binary(empty_operations, request).error().message == too_many_operations);
   CHECK(request.success_size() == 0);
   CHECK(binary_error<pb::TxnRequest>(wire_field(2, wire_field(4, empty_operations))) ==
         too_many_operations);
@@ -112,20 +111,19 @@ TEST_CASE("the memory for a nested transaction is reserved before it is parsed")
   const auto account = make_account(20 << 20);
   net::Charge held;
   net::Charge refused;
-  REQUIRE_FALSE(parse_request(txn, Options(), *account, held, first));
+  REQUIRE(decode_request(txn, Options(), *account, held, first));
   CHECK(held.amount() > 3 * first.SpaceUsedLong());
-  CHECK(parse_request(txn, Options(), *account, refused, second).value().code ==
+  CHECK(decode_request(txn, Options(), *account, refused, second).error().code ==
         grpc::StatusCode::resource_exhausted);
   CHECK(second.success_size() == 0);
   const auto json = parse_json_requests(
       to_json(first), *find_method_by_path("/kv/txn"), Options(), *account, refused);
-  CHECK(std::get<grpc::Status>(json).code == grpc::StatusCode::resource_exhausted);
+  CHECK(json.error().code == grpc::StatusCode::resource_exhausted);
 }
 
 TEST_CASE("large unknown fields are accepted and dropped") {
   pb::RangeRequest request;
-  CHECK_FALSE(
-      parse_binary(wire_field(1, "a") + wire_field(99, std::string(1 << 20, 'x')), request));
+  CHECK(decode_binary(wire_field(1, "a") + wire_field(99, std::string(1 << 20, 'x')), request));
   CHECK(request.ByteSizeLong() == 3);
 }
 
