@@ -354,8 +354,9 @@ class Waiter : public std::enable_shared_from_this<Waiter> {
     service::WatchOptions options{.range = kv::single_key_range(predecessor_key),
                                   .start_revision = start_revision,
                                   .skips_puts = true};
-    if (const auto error = watch_->replace(only_watch, std::move(options), state)) {
-      return on_failure(*error);
+    const auto replaced = watch_->try_replace(only_watch, std::move(options), state);
+    if (!replaced) {
+      return on_failure(replaced.error());
     }
     is_watching_ = true;
     watch_->run();
@@ -526,9 +527,10 @@ class ObserveHandler final : public StreamHandler<pb::LeaderRequest, pb::LeaderR
     if (watch_ == nullptr) {
       watch_ = context().make_watch_set(account(), while_alive([this] { return check_change(); }));
     }
-    if (const auto error = watch_->replace(
-            only_watch, {.range = *candidates_, .start_revision = range.revision.next()}, result)) {
-      return on_failure(*error);
+    const auto replaced = watch_->try_replace(
+        only_watch, {.range = *candidates_, .start_revision = range.revision.next()}, result);
+    if (!replaced) {
+      return on_failure(replaced.error());
     }
     is_watching_ = true;
     const std::optional<kv::KeyValue>& leader = candidates.oldest;

@@ -3,8 +3,8 @@
 #include "net/service/backup.hpp"
 #include "net/service/etcd_version.hpp"
 
+#include <expected>
 #include <memory>
-#include <optional>
 #include <string>
 #include <utility>
 
@@ -27,9 +27,9 @@ class SnapshotHandler final : public StreamHandler<pb::SnapshotRequest, pb::Snap
         });
     const WallInstant now = context().auth_context()->authorizer().wall_now();
     backup_ = std::make_shared<service::BackupStream>(submit, now.time_since_epoch().count());
-    backup_->start(if_alive([this](const replica::ClientResponse* failure) {
-      if (failure != nullptr) {
-        return finish(to_grpc_status(failure->body));
+    backup_->start(if_alive([this](const service::BackupStream::Result& started) {
+      if (!started) {
+        return finish(to_grpc_status(started.error().body));
       }
       needs_chunk_ = true;
       on_writable();
@@ -39,16 +39,16 @@ class SnapshotHandler final : public StreamHandler<pb::SnapshotRequest, pb::Snap
   void on_writable() override {
     if (is_writable() && needs_chunk_) {
       needs_chunk_ = false;
-      backup_->next_chunk(
-          if_alive([this](std::optional<http::Chunk> chunk) { on_chunk(std::move(chunk)); }));
+      backup_->next_chunk(if_alive(
+          [this](std::expected<http::Chunk, std::string> chunk) { on_chunk(std::move(chunk)); }));
     }
   }
 
-  void on_chunk(std::optional<http::Chunk> chunk) {
+  void on_chunk(std::expected<http::Chunk, std::string> chunk) {
     if (!chunk) {
       // etcdctl would retry `unavailable` without end, and never show the cause.
       return finish({grpc::StatusCode::internal,
-                     "graftd: the snapshot could not be read completely: " + backup_->failure()});
+                     "graftd: the snapshot could not be read completely: " + chunk.error()});
     }
     pb::SnapshotResponse response;
     response.set_remaining_bytes(backup_->remaining_bytes());

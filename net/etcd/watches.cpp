@@ -301,12 +301,13 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
     }
     // The values that the compacted revision replaced may still be in memory, but etcd has none.
     request.options.without_prev_kv = state.revisions.compacted;
-    const std::optional<kv::Error> error = watches_->add(id, std::move(request.options), state);
-    if (!error || error->code == kv::ErrorCode::compacted) {
+    const auto added = watches_->try_add(id, std::move(request.options), state);
+    const bool is_created = added || added.error().code == kv::ErrorCode::compacted;
+    if (is_created) {
       queue_response(id, state).set_created(true);
     }
-    if (error) {
-      end_watch(error->code == kv::ErrorCode::compacted ? id : no_watch, *error, state);
+    if (!added) {
+      end_watch(is_created ? id : no_watch, added.error(), state);
     }
   }
 

@@ -111,10 +111,11 @@ std::string render_watch_error(const ResponseFormat& format, const http::Respons
   return format.ndjson ? json + "\n" : "event: error\ndata: " + json + "\n\n";
 }
 
-std::optional<kv::Error> WatchStream::start(const kv::WatchRequest& request,
-                                            const std::shared_ptr<auth::AuthContext>& auth_context,
-                                            const replica::ClientResponse& state,
-                                            const std::string& op_id) {
+std::expected<void, kv::Error> WatchStream::try_start(
+    const kv::WatchRequest& request,
+    const std::shared_ptr<auth::AuthContext>& auth_context,
+    const replica::ClientResponse& state,
+    const std::string& op_id) {
   const auto step_if_alive = [weak = weak_from_this()] {
     const auto self = weak.lock();
     return self != nullptr && self->step();
@@ -126,14 +127,14 @@ std::optional<kv::Error> WatchStream::start(const kv::WatchRequest& request,
       self->fail(error);
     }
   });
-  return watch_->add(0,
-                     {.range = request.range,
-                      .start_revision = request.start_revision,
-                      .prev_kv = request.prev_kv,
-                      .allows_fragments = true,  // A message can span chunks.
-                      .progress_interval = format_.progress_interval,
-                      .reports_start = true},
-                     state);
+  return watch_->try_add(0,
+                         {.range = request.range,
+                          .start_revision = request.start_revision,
+                          .prev_kv = request.prev_kv,
+                          .allows_fragments = true,  // A message can span chunks.
+                          .progress_interval = format_.progress_interval,
+                          .reports_start = true},
+                         state);
 }
 
 void WatchStream::next_chunk(http::ChunkWriter write_chunk) {

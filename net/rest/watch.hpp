@@ -6,6 +6,7 @@
 #include "net/rest/routes.hpp"
 #include "net/service/watch_set.hpp"
 
+#include <expected>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -44,16 +45,17 @@ class WatchStream : public std::enable_shared_from_this<WatchStream> {
               const ResponseFormat& format)
       : feed_(std::move(feed)), account_(std::move(account)), format_(format) {}
 
-  // Starts to watch what `request` selects. Returns nullopt, or an error of WatchSet::add(), which
-  // also describes `state`. `auth_context` is the authenticated client, and `op_id` its trace ID.
-  std::optional<kv::Error> start(const kv::WatchRequest& request,
-                                 const std::shared_ptr<auth::AuthContext>& auth_context,
-                                 const replica::ClientResponse& state,
-                                 const std::string& op_id = "");
+  // Starts to watch what `request` selects. Fails like WatchSet::try_add(), which also describes
+  // `state`. `auth_context` is the authenticated client, and `op_id` its trace ID.
+  std::expected<void, kv::Error> try_start(const kv::WatchRequest& request,
+                                           const std::shared_ptr<auth::AuthContext>& auth_context,
+                                           const replica::ClientResponse& state,
+                                           const std::string& op_id = "");
 
-  // Passes the next part of the body to `write_chunk`, now or later. Requires: start() succeeded.
+  // Passes the next part of the body to `write_chunk`, now or later. Requires: try_start()
+  // succeeded.
   void next_chunk(http::ChunkWriter write_chunk);
-  // Ends the body with `error`. Requires: start() succeeded.
+  // Ends the body with `error`. Requires: try_start() succeeded.
   void fail(const kv::Error& error);
 
  private:

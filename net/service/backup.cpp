@@ -40,8 +40,9 @@ kv::WatchRequest waiting_request() {
   return {.range = {.from = "", .to = ""}, .start_revision = {json_safe_limit}};
 }
 
-replica::ClientResponse unavailable(std::string message) {
-  return {.body = kv::Error{kv::ErrorCode::unavailable, std::move(message)}};
+std::unexpected<replica::ClientResponse> unavailable(std::string message) {
+  return std::unexpected(
+      replica::ClientResponse{.body = kv::Error{kv::ErrorCode::unavailable, std::move(message)}});
 }
 
 }  // namespace
@@ -52,7 +53,7 @@ BackupStream::BackupStream(SubmitFunction submit, std::int64_t time_us)
 // The linearizable read brings this member up to date. Without a leader, this member's state is the
 // best backup available, so a failure of that read is ignored. The replica rejects the read of the
 // leases if that state is only a snapshot from before a restart.
-void BackupStream::start(StartCallback done) {
+void BackupStream::start(ResultCallback done) {
   has_turn_ = turns().try_acquire();
   if (!has_turn_) {
     ++retries_;
@@ -61,14 +62,12 @@ void BackupStream::start(StartCallback done) {
                      retry_delay,
                      [self = shared_from_this(), done](const replica::ClientResponse& result) {
                        if (std::holds_alternative<kv::Error>(result.body)) {
-                         return done(&result);
+                         return done(std::unexpected(result));
                        }
                        self->start(done);
                      });
     }
-    const replica::ClientResponse failure =
-        unavailable("this member is sending two other backups; try again later");
-    return done(&failure);
+    return done(unavailable("this member is sending two other backups; try again later"));
   }
   retries_ = 0;
   on_started_ = std::move(done);
@@ -99,7 +98,7 @@ void BackupStream::submit_step(kv::Request request,
             if (const auto* expected = std::get_if<Expected>(&result.body)) {
               (*self.*on_success)(*expected, result);
             } else {
-              std::exchange(self->on_started_, nullptr)(&result);
+              std::exchange(self->on_started_, nullptr)(std::unexpected(result));
             }
           });
 }
@@ -107,10 +106,8 @@ void BackupStream::submit_step(kv::Request request,
 void BackupStream::on_leases(const kv::LeasesResponse& response,
                              const replica::ClientResponse& result) {
   if (response.revision < min_revision_) {
-    const replica::ClientResponse failure =
-        unavailable("this member is lagging; try another member");
-    const StartCallback done = std::exchange(on_started_, nullptr);
-    return done(&failure);
+    const ResultCallback done = std::exchange(on_started_, nullptr);
+    return done(unavailable("this member is lagging; try another member"));
   }
   pin_ = result.pin;
   last_seen_ = result.revisions;
@@ -178,11 +175,11 @@ void BackupStream::end_turn() {
 
 // The first pass never pauses, because the client is waiting for its first byte.
 void BackupStream::measure() {
-  read([self = shared_from_this()](const replica::ClientResponse* failure) {
-    if (failure == nullptr && self->writer_->is_first_pass()) {
+  read([self = shared_from_this()](const Result& result) {
+    if (result && self->writer_->is_first_pass()) {
       return self->measure();
     }
-    std::exchange(self->on_started_, nullptr)(failure);
+    std::exchange(self->on_started_, nullptr)(result);
   });
 }
 
@@ -198,11 +195,11 @@ void BackupStream::next_chunk(ChunkCallback on_chunk) {
     return deliver(on_chunk);
   }
   const auto read_chunk = [self = shared_from_this(), on_chunk = std::move(on_chunk)] {
-    self->read([self, on_chunk](const replica::ClientResponse* failure) {
+    self->read([self, on_chunk](const Result& result) {
       self->output_ = self->writer_->take_output();
       self->output_offset_ = 0;
-      if (failure != nullptr) {
-        on_chunk(std::nullopt);
+      if (!result) {
+        on_chunk(std::unexpected(self->failure_));
       } else {
         self->next_chunk(on_chunk);
       }
@@ -254,12 +251,11 @@ kv::Request BackupStream::next_request() const {
                           .resume_at = resume_at_};
 }
 
-void BackupStream::read(StartCallback done) {
+void BackupStream::read(ResultCallback done) {
   const auto on_response = [self = shared_from_this(),
                             done = std::move(done)](const replica::ClientResponse& result) {
     if (!self->has_turn_) {
-      const replica::ClientResponse failure = unavailable(self->failure_);
-      return done(&failure);
+      return done(unavailable(self->failure_));
     }
     const auto* error = std::get_if<kv::Error>(&result.body);
     if (error != nullptr && error->code == kv::ErrorCode::busy && self->retries_ < retries_max) {
@@ -279,10 +275,9 @@ void BackupStream::read(StartCallback done) {
       if (error != nullptr && error->code == kv::ErrorCode::unavailable) {
         self->failure_ = error->message;
       }
-      const replica::ClientResponse failure = unavailable(self->failure_);
-      return done(&failure);
+      return done(unavailable(self->failure_));
     }
-    done(nullptr);
+    done({});
   };
   submit_(next_request(), request_timeout, on_response);
 }

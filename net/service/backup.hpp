@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <expected>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -25,12 +26,12 @@ namespace graftd::service {
 // Not thread-safe. Must be owned by a shared_ptr.
 class BackupStream : public std::enable_shared_from_this<BackupStream> {
  public:
-  // Receives null, or the response that explains why the backup could not start.
-  using StartCallback = std::function<void(const replica::ClientResponse* failure)>;
-  // Receives the next chunk of the backup; the final one has `last` set.
-  // Receives nullopt if a read failed, in which case the backup is incomplete and must be
-  // discarded.
-  using ChunkCallback = std::function<void(std::optional<http::Chunk>)>;
+  // The error is the response that explains why the backup could not start or continue.
+  using Result = std::expected<void, replica::ClientResponse>;
+  using ResultCallback = std::function<void(const Result&)>;
+  // Receives the next chunk of the backup; the final one has `last` set. If a read failed, it
+  // receives the reason instead, and the incomplete backup must be discarded.
+  using ChunkCallback = std::function<void(std::expected<http::Chunk, std::string>)>;
 
   // Creates a backup that reads from the replica through `submit`. `time_us` is the Unix time in
   // microseconds.
@@ -44,7 +45,7 @@ class BackupStream : public std::enable_shared_from_this<BackupStream> {
   // Chooses the backup's revision and measures the file. If a leader is reachable, the backup
   // contains all writes committed before this call; otherwise it contains this member's local
   // state, unless the member is recovering. Call it once.
-  void start(StartCallback done);
+  void start(ResultCallback done);
   // Passes the next chunk to `on_chunk`, after a short pause if clients are writing. Requires:
   // start() has succeeded, and the previous chunk has been delivered and was not the last.
   void next_chunk(ChunkCallback on_chunk);
@@ -54,9 +55,6 @@ class BackupStream : public std::enable_shared_from_this<BackupStream> {
   Revision revision() const { return writer_->manifest().revisions.current; }
 
   std::uint64_t remaining_bytes() const { return writer_->file_bytes() - delivered_bytes_; }
-
-  // Returns why a chunk could not be delivered.
-  const std::string& failure() const { return failure_; }
 
  private:
   using ResponseCallback = std::function<void(const replica::ClientResponse&)>;
@@ -72,8 +70,8 @@ class BackupStream : public std::enable_shared_from_this<BackupStream> {
   void watch_for_release();
   void measure();
   void begin_pass();
-  // Passes the next piece of the store to the writer, and calls `done` with null or the failure.
-  void read(StartCallback done);
+  // Passes the next piece of the store to the writer, and then calls `done`.
+  void read(ResultCallback done);
   void after(Duration delay, std::function<void()> action);
   kv::Request next_request() const;
   void add_keys(const kv::RangeResult& result);
@@ -84,7 +82,7 @@ class BackupStream : public std::enable_shared_from_this<BackupStream> {
   void deliver(const ChunkCallback& on_chunk);
 
   SubmitFunction submit_;
-  StartCallback on_started_;
+  ResultCallback on_started_;
   Revision min_revision_;           // From the linearizable read in start(); 0 if that read failed.
   store::etcd::Manifest manifest_;  // Moved into the writer.
   kv::AuthRecord auth_;

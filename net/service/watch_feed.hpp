@@ -64,9 +64,9 @@ class WatchFeed : public std::enable_shared_from_this<WatchFeed> {
   // `authorizer` must outlive the use of this object, but not its destruction.
   WatchFeed(auth::Authorizer& authorizer, WatchFeedOptions options);
 
-  // Reads this member's current and compacted revisions for WatchSet::add(), and keeps the history
-  // from `keep_from` on (0 for none) long enough for the new watches to start. Never fails because
-  // of overload. `done` receives a kv::WatchResponse without events, or an error.
+  // Reads this member's current and compacted revisions for WatchSet::try_add(), and keeps the
+  // history from `keep_from` on (0 for none) long enough for the new watches to start. Never fails
+  // because of overload. `done` receives a kv::WatchResponse without events, or an error.
   void read_revisions(Revision keep_from, auth::ResponseCallback done);
 
   // Returns the newest response of the replica, without its body, for use in response headers.

@@ -74,49 +74,50 @@ WatchSet::~WatchSet() {
 
 // ---- Adding and removing watches ----
 
-std::optional<kv::Error> WatchSet::check_size(std::size_t bytes) const {
+std::expected<void, kv::Error> WatchSet::validate_size(std::size_t bytes) const {
   const std::size_t limit = account_->budget().guaranteed_bytes();
   if (bytes <= small_watch_bytes_max || large_watch_bytes_ == 0 ||
       large_watch_bytes_ + bytes <= limit) {
-    return std::nullopt;
+    return {};
   }
-  return kv::Error{kv::ErrorCode::bad_request,
-                   fmt::format("this stream's watches with long keys would need more than {} "
-                               "bytes of memory, counting several copies of each key; use "
-                               "another stream, or raise {}",
-                               limit,
-                               account_->budget().options().flag)};
+  return std::unexpected(
+      kv::Error{kv::ErrorCode::bad_request,
+                fmt::format("this stream's watches with long keys would need more than {} "
+                            "bytes of memory, counting several copies of each key; use "
+                            "another stream, or raise {}",
+                            limit,
+                            account_->budget().options().flag)});
 }
 
-std::optional<kv::Error> WatchSet::add(std::int64_t id,
-                                       WatchOptions options,
-                                       const replica::ClientResponse& state) {
-  return trace_and_insert(id, std::move(options), state, {});
+std::expected<void, kv::Error> WatchSet::try_add(std::int64_t id,
+                                                 WatchOptions options,
+                                                 const replica::ClientResponse& state) {
+  return insert_traced(id, std::move(options), state, {});
 }
 
-std::optional<kv::Error> WatchSet::replace(std::int64_t id,
-                                           WatchOptions options,
-                                           const replica::ClientResponse& state) {
+std::expected<void, kv::Error> WatchSet::try_replace(std::int64_t id,
+                                                     WatchOptions options,
+                                                     const replica::ClientResponse& state) {
   net::Charge count_charge;
   if (const auto found = watches_.find(id); found != watches_.end()) {
     count_charge = std::move(found->second.count_charge);
     remove(id);
   }
-  return trace_and_insert(id, std::move(options), state, std::move(count_charge));
+  return insert_traced(id, std::move(options), state, std::move(count_charge));
 }
 
-std::optional<kv::Error> WatchSet::trace_and_insert(std::int64_t id,
-                                                    WatchOptions options,
-                                                    const replica::ClientResponse& state,
-                                                    net::Charge count_charge) {
+std::expected<void, kv::Error> WatchSet::insert_traced(std::int64_t id,
+                                                       WatchOptions options,
+                                                       const replica::ClientResponse& state,
+                                                       net::Charge count_charge) {
   if (tracer_) {
     tracer_->begin(id, options);
   }
-  std::optional<kv::Error> error = insert(id, std::move(options), state, std::move(count_charge));
-  if (tracer_ && error) {
-    tracer_->end(id, error->reason());
+  auto inserted = try_insert(id, std::move(options), state, std::move(count_charge));
+  if (tracer_ && !inserted) {
+    tracer_->end(id, inserted.error().reason());
   }
-  return error;
+  return inserted;
 }
 
 void WatchSet::trace_failure(const std::string& error) {
@@ -125,10 +126,10 @@ void WatchSet::trace_failure(const std::string& error) {
   }
 }
 
-std::optional<kv::Error> WatchSet::insert(std::int64_t id,
-                                          WatchOptions options,
-                                          const replica::ClientResponse& state,
-                                          net::Charge count_charge) {
+std::expected<void, kv::Error> WatchSet::try_insert(std::int64_t id,
+                                                    WatchOptions options,
+                                                    const replica::ClientResponse& state,
+                                                    net::Charge count_charge) {
   ensure(!contains(id), "a watch is added under an unused ID");
   feed_->update_header(state);
   kv::KeyRange& range = options.range;
@@ -137,27 +138,28 @@ std::optional<kv::Error> WatchSet::insert(std::int64_t id,
   }
   const std::size_t bytes =
       watch_overhead + range.from.capacity() + (range.to ? range.to->capacity() : 0);
-  std::optional<kv::Error> error = check_size(bytes);
-  if (!error) {
-    error = auth_context_->authorize_watch(range);
+  if (auto fits = validate_size(bytes); !fits) {
+    return fits;
   }
-  if (error) {
-    return error;
+  if (auth::AuthResult denial = auth_context_->authorize_watch(range)) {
+    return std::unexpected(*std::move(denial));
   }
   const bool is_new = !count_charge;
   const Revision following = state.revisions.current.next();
   const Revision start = options.start_revision == Revision{} ? following : options.start_revision;
   if (is_new && start < state.revisions.compacted) {
-    return replica::compacted_error(start, state.revisions);
+    return std::unexpected(replica::compacted_error(start, state.revisions));
   }
   if (is_new) {
     count_charge = account_->try_charge(net::Resource::watches);
     if (!count_charge) {
-      return kv::Error{kv::ErrorCode::busy, account_->describe_refusal(net::Resource::watches)};
+      return std::unexpected(
+          kv::Error{kv::ErrorCode::busy, account_->describe_refusal(net::Resource::watches)});
     }
   }
   if (is_new && !account_->can_allocate(bytes)) {
-    return kv::Error{kv::ErrorCode::busy, account_->describe_refusal(net::Resource::memory)};
+    return std::unexpected(
+        kv::Error{kv::ErrorCode::busy, account_->describe_refusal(net::Resource::memory)});
   }
   WatchCursor& watch = watches_[id];
   watch.set = this;
@@ -176,7 +178,7 @@ std::optional<kv::Error> WatchSet::insert(std::int64_t id,
     set_progress_time(watch, now() + watch.options.progress_interval);
   }
   advance(watch, start);
-  return std::nullopt;
+  return {};
 }
 
 bool WatchSet::remove(std::int64_t id) {

@@ -13,6 +13,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <expected>
 #include <functional>
 #include <map>
 #include <memory>
@@ -47,17 +48,17 @@ class WatchSet final : public ScheduledTask {
   ~WatchSet() override;
 
   // Adds the watch `id`, which must not be in use. `state` is a recent response of the replica,
-  // such as that of WatchFeed::read_revisions(). Returns nullopt, or else `bad_request`, a denial,
+  // such as that of WatchFeed::read_revisions(). Fails with `bad_request`, a denial,
   // `compacted`, or `busy` if the client's share of the budget is used up. Call run() afterward.
-  std::optional<kv::Error> add(std::int64_t id,
-                               WatchOptions options,
-                               const replica::ClientResponse& state);
+  std::expected<void, kv::Error> try_add(std::int64_t id,
+                                         WatchOptions options,
+                                         const replica::ClientResponse& state);
 
-  // Like add(), but first removes the watch `id` if it exists. The new watch then takes the place
-  // of the old one in the budget, so overload cannot end it.
-  std::optional<kv::Error> replace(std::int64_t id,
-                                   WatchOptions options,
-                                   const replica::ClientResponse& state);
+  // Like try_add(), but first removes the watch `id` if it exists. The new watch then takes the
+  // place of the old one in the budget, so overload cannot end it.
+  std::expected<void, kv::Error> try_replace(std::int64_t id,
+                                             WatchOptions options,
+                                             const replica::ClientResponse& state);
 
   // Removes the watch `id`. Returns false if there is none.
   bool remove(std::int64_t id);
@@ -123,15 +124,15 @@ class WatchSet final : public ScheduledTask {
     std::uint64_t resume_at = 0;              // Where the next part starts.
   };
 
-  std::optional<kv::Error> trace_and_insert(std::int64_t id,
+  std::expected<void, kv::Error> insert_traced(std::int64_t id,
+                                               WatchOptions options,
+                                               const replica::ClientResponse& state,
+                                               net::Charge count_charge);
+  std::expected<void, kv::Error> try_insert(std::int64_t id,
                                             WatchOptions options,
                                             const replica::ClientResponse& state,
                                             net::Charge count_charge);
-  std::optional<kv::Error> insert(std::int64_t id,
-                                  WatchOptions options,
-                                  const replica::ClientResponse& state,
-                                  net::Charge count_charge);
-  std::optional<kv::Error> check_size(std::size_t bytes) const;
+  std::expected<void, kv::Error> validate_size(std::size_t bytes) const;
   // Returns true if there was a watch to check.
   bool reauthorize_next();
 

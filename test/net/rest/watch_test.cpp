@@ -29,9 +29,9 @@ std::string watch_rejection(const std::string& target) {
 struct NativeWatcher {
   NativeWatcher(WatchNode& watched, const ResponseFormat& format, Revision start_revision)
       : node(watched), stream(std::make_shared<WatchStream>(node.feed, node.connect(), format)) {
-    REQUIRE_FALSE(stream->start({.range = {}, .start_revision = start_revision, .prev_kv = true},
-                                node.anonymous_client(),
-                                node.state()));
+    REQUIRE(stream->try_start({.range = {}, .start_revision = start_revision, .prev_kv = true},
+                              node.anonymous_client(),
+                              node.state()));
   }
 
   // Returns the text of the next chunk, which must be available.

@@ -7,6 +7,7 @@
 
 #include <chrono>
 #include <deque>
+#include <expected>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -54,16 +55,16 @@ class BackupRun {
   // Returns false if the backup could not start.
   bool start() {
     bool has_started = false;
-    stream_->start(
-        [&](const replica::ClientResponse* failure) { has_started = failure == nullptr; });
+    stream_->start([&](const BackupStream::Result& result) { has_started = result.has_value(); });
     run_pending();
     return has_started;
   }
 
   // Appends the next chunk to `file`. Returns false if that fails.
   bool read_chunk() {
-    std::optional<http::Chunk> chunk;
-    stream_->next_chunk([&](std::optional<http::Chunk> next) { chunk = std::move(next); });
+    std::expected<http::Chunk, std::string> chunk = std::unexpected("no chunk was delivered");
+    stream_->next_chunk(
+        [&](std::expected<http::Chunk, std::string> next) { chunk = std::move(next); });
     run_pending();
     if (chunk) {
       file += chunk->bytes;

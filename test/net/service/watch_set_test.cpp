@@ -37,7 +37,7 @@ struct WatchReader {
             })) {}
 
   void add(std::int64_t id, WatchOptions options) {
-    REQUIRE_FALSE(set->add(id, std::move(options), node.state()));
+    REQUIRE(set->try_add(id, std::move(options), node.state()));
     set->run();
     node.run_pending();
   }
@@ -178,9 +178,9 @@ TEST_CASE("watches that resume from old revisions share their reads of the histo
   node.requests.clear();
   for (std::uint64_t id = 0; id < prefixes; ++id) {
     WatchSet& set = *readers[id % stream_count].set;
-    REQUIRE_FALSE(set.add(static_cast<std::int64_t>(id),
-                          {.range = kv::prefix_range(prefix(id)), .start_revision = {2}},
-                          state));
+    REQUIRE(set.try_add(static_cast<std::int64_t>(id),
+                        {.range = kv::prefix_range(prefix(id)), .start_revision = {2}},
+                        state));
     set.run();
   }
   node.run_pending();
@@ -225,7 +225,7 @@ TEST_CASE("watches that share the sweep miss nothing around large revisions and 
         .range = {"k" + std::to_string(rng.below(10)), "k" + std::to_string(rng.below(10))},
         .start_revision = {1 + rng.below(400)},
         .skips_puts = rng.below(10) == 0};
-    REQUIRE_FALSE(reader.set->add(id, watches[id], node.state()));
+    REQUIRE(reader.set->try_add(id, watches[id], node.state()));
     reader.room = rng.below(5);
     reader.set->run();
     if (rng.below(8) == 0) {
@@ -257,7 +257,7 @@ TEST_CASE("a barrier waits for a watch that waits for the sweep") {
   WatchReader reader(node);
   reader.add(0, {.range = kv::prefix_range("b")});
   const replica::ClientResponse state = node.state();
-  REQUIRE_FALSE(reader.set->add(1, {.range = kv::prefix_range("a"), .start_revision = {1}}, state));
+  REQUIRE(reader.set->try_add(1, {.range = kv::prefix_range("a"), .start_revision = {1}}, state));
   reader.set->set_barrier(state.revisions.current);
   reader.set->run();
   CHECK_FALSE(reader.set->try_pass_barrier());
@@ -301,7 +301,7 @@ TEST_CASE("a watch is refused alone if its key is too long, too old or beyond th
   node.budget = std::make_shared<net::ClientBudget>(options);
   WatchReader reader(node);
   const auto refusal = [&](WatchOptions watch) {
-    return reader.set->add(-5, std::move(watch), node.state()).value().code;
+    return reader.set->try_add(-5, std::move(watch), node.state()).error().code;
   };
   node.put("b");
   node.execute(kv::CompactRequest{});
@@ -310,7 +310,7 @@ TEST_CASE("a watch is refused alone if its key is too long, too old or beyond th
     reader.add(id, {.range = kv::single_key_range(std::string(100, 'k'))});
   }
   CHECK(refusal({}) == kv::ErrorCode::busy);
-  CHECK_FALSE(reader.set->replace(0, {}, node.state()));
+  CHECK(reader.set->try_replace(0, {}, node.state()));
   reader.read();
   node.put(std::string(100, 'k'));
   CHECK(reader.outputs.size() == 10);
