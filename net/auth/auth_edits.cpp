@@ -4,6 +4,7 @@
 #include "core/text/json_writer.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <utility>
@@ -50,10 +51,8 @@ std::string describe(const Permissions& permissions) {
 }
 
 std::string describe(const User& user) {
-  std::string text;
-  for (const std::string& role : user.roles) {
-    text += (text.empty() ? " with role " : ", ") + role;
-  }
+  const std::string text =
+      user.roles.empty() ? "" : fmt::format(" with role {}", fmt::join(user.roles, ", "));
   return user.password_hash.empty() ? text : text + " (has a password)";
 }
 

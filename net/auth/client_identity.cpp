@@ -1,6 +1,6 @@
 #include "net/auth/client_identity.hpp"
 
-#include "core/text/ascii.hpp"
+#include <boost/beast/core/string.hpp>
 
 namespace graftd::auth {
 
@@ -15,7 +15,7 @@ constexpr std::size_t token_bytes_max = 128;
 ClientIdentity::ClientIdentity(Authorizer& authorizer, Credentials credentials)
     : authorizer_(authorizer), credentials_(std::move(credentials)) {
   std::string_view token = credentials_.authorization;
-  if (to_lower(std::string(token.substr(0, bearer_prefix.size()))) == bearer_prefix) {
+  if (boost::beast::iequals(token.substr(0, bearer_prefix.size()), bearer_prefix)) {
     token.remove_prefix(bearer_prefix.size());
   }
   if (const std::size_t dot = token.find('.');

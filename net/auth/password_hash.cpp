@@ -1,8 +1,10 @@
 #include "net/auth/password_hash.hpp"
 
 #include "core/base/ensure.hpp"
+#include "core/text/number.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
 #include <openssl/rand.h>
@@ -22,13 +24,7 @@ constexpr std::size_t random_secret_bytes = 16;
 constexpr std::size_t version_bytes = 4;  // Of "$2a$".
 
 std::string to_hex(std::span<const unsigned char> bytes) {
-  constexpr std::string_view digits = "0123456789abcdef";
-  std::string text;
-  for (const unsigned char byte : bytes) {
-    text += digits[byte / 16U];
-    text += digits[byte % 16U];
-  }
-  return text;
+  return fmt::format("{:02x}", fmt::join(bytes, ""));
 }
 
 // Returns the cost, the salt and the digest, which follow the version in a bcrypt hash. `setting`
@@ -50,7 +46,7 @@ std::string random_secret() {
 }
 
 std::uint64_t secure_random_number() {
-  return std::stoull(random_secret().substr(0, 16), nullptr, 16);
+  return parse_number<std::uint64_t>(random_secret().substr(0, 16), 16).value();
 }
 
 bool constant_time_equal(std::string_view a, std::string_view b) {
