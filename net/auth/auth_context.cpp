@@ -1,8 +1,6 @@
 #include "net/auth/auth_context.hpp"
 
-#include "core/base/ensure.hpp"
 #include "net/auth/audit_text.hpp"
-#include "net/auth/submission.hpp"
 
 #include <fmt/format.h>
 
@@ -133,6 +131,13 @@ void AuthContext::refresh_and_authenticate(AuthCallback done) {
           self->finish_authentication(done);
         }
       });
+}
+
+void AuthContext::authenticate_unknown_token(const AuthCallback& done) {
+  if (identity_.has_token() && user().empty()) {
+    return finish_authentication(done);
+  }
+  done(std::nullopt);
 }
 
 void AuthContext::check_optional_credentials(std::function<void(bool is_user)> done) {
@@ -287,13 +292,8 @@ void AuthContext::authorize_and_send(kv::Request&& request,
                                      Instant deadline,
                                      RequestOrigin&& origin,
                                      ResponseCallback&& done) {
-  ensure(is_authenticated_, "a client is authenticated before its requests are submitted");
-  if (!exclude_empty_key(request)) {
-    return authorizer_.post_error(
-        {kv::ErrorCode::bad_request, "a key must have at least one character"}, std::move(done));
-  }
-  Submission(shared_from_this(), std::move(request), deadline, std::move(origin), std::move(done))
-      .authorize();
+  authorizer_.submit(
+      shared_from_this(), std::move(request), deadline, std::move(origin), std::move(done));
 }
 
 // ---- Revocation and audit log ----

@@ -147,24 +147,23 @@ class AuthContext : public std::enable_shared_from_this<AuthContext> {
   // Returns the client's user name, which is empty if the client has not been identified.
   const std::string& user() const { return identity_.user(); }
 
- private:
-  friend class OpenStreams;
-  friend class Submission;
+  // ---- The decisions that a Submission needs ----
 
-  // Returns the least source of the users with which this route may be authorized.
-  AuthSource required_source() const;
-  // Continues authenticate(), and reads the leader's auth state first if the token may be new.
-  void refresh_and_authenticate(AuthCallback done);
+  // Returns true if authenticate() has succeeded.
+  bool is_authenticated() const { return is_authenticated_; }
+
+  // Records `access` in the meter, checks the route's permission again, and then the user's grants.
+  AuthResult authorize_keys(const KeyAccess& access);
   // Returns true if the caller should reload the users and roles through the leader and check
   // again, instead of reporting `denial`. Only a `forbidden` error qualifies. Returning true uses
   // up this context's only such refresh, so all later calls return false.
   bool claim_refresh_before_denial(const kv::Error& denial);
-  // Sets the user from the verified token or the certificate, and authorizes the route.
-  void finish_authentication(const AuthCallback& done);
-  // Records the client in the meter, where its requests also find their author.
-  void name_client();
-  void audit(AuditKind kind, std::string action, std::string denial_reason = {});
+  // Repeats authenticate() for a client whose token was unknown, because a newer auth state may be
+  // the first that contains the token. Succeeds at once for any other client. Requires:
+  // is_authenticated().
+  void authenticate_unknown_token(const AuthCallback& done);
 
+  // Returns true if this client's requests are audited even when they are allowed.
   bool audits_allowed_requests() const {
     return is_administrative(required_) && authorizer_.service().audits_allowed_requests();
   }
@@ -176,10 +175,22 @@ class AuthContext : public std::enable_shared_from_this<AuthContext> {
   // permissions, which allow no key. The pointer is valid until the next call of
   // Authorizer::current_state().
   const Permissions* key_restrictions();
+
+ private:
+  friend class OpenStreams;
+
+  // Returns the least source of the users with which this route may be authorized.
+  AuthSource required_source() const;
+  // Continues authenticate(), and reads the leader's auth state first if the token may be new.
+  void refresh_and_authenticate(AuthCallback done);
+  // Sets the user from the verified token or the certificate, and authorizes the route.
+  void finish_authentication(const AuthCallback& done);
+  // Records the client in the meter, where its requests also find their author.
+  void name_client();
+  void audit(AuditKind kind, std::string action, std::string denial_reason = {});
+
   // Checks that the identified user exists and has the route's permission.
   AuthResult authorize_user(const ActiveAuthState& active) const;
-  // Records `access` in the meter, checks the route's permission again, and then the user's grants.
-  AuthResult authorize_keys(const KeyAccess& access);
   // Runs the on_access_revoked() callback if the route is no longer allowed.
   void reauthorize();
 

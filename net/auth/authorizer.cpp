@@ -1,5 +1,7 @@
 #include "net/auth/authorizer.hpp"
 
+#include "net/auth/submission.hpp"
+
 #include <utility>
 
 namespace graftd::auth {
@@ -11,6 +13,20 @@ const ActiveAuthState& Authorizer::current_state() {
     secrets_.keep_only(current_state_->state);
   }
   return *current_state_;
+}
+
+void Authorizer::submit(std::shared_ptr<AuthContext> client,
+                        kv::Request&& request,
+                        Instant deadline,
+                        RequestOrigin&& origin,
+                        ResponseCallback&& done) {
+  const auto submission = std::make_shared<Submission>(callbacks_.send_to_replica,
+                                                       std::move(client),
+                                                       std::move(request),
+                                                       deadline,
+                                                       std::move(origin),
+                                                       std::move(done));
+  submission->start();
 }
 
 // Every response has the header, and this request is the cheapest. Its caller may be anonymous.

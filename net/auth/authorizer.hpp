@@ -17,6 +17,8 @@
 
 namespace graftd::auth {
 
+class AuthContext;
+
 // A token together with its plaintext secret, as it is returned to the client that requested it.
 // The secret cannot be recovered from the auth state later.
 struct IssuedToken {
@@ -57,6 +59,13 @@ class Authorizer {
   // Returns the newest auth state that this node knows, without contacting the leader. The
   // reference is valid until the next call of this function.
   const ActiveAuthState& current_state();
+
+  // Implements AuthContext::authorize_and_send() for `client`, by starting a Submission.
+  void submit(std::shared_ptr<AuthContext> client,
+              kv::Request&& request,
+              Instant deadline,
+              RequestOrigin&& origin,
+              ResponseCallback&& done);
 
   // Reads changes for the watch feed, which serves all users and checks their permissions itself.
   void read_changes(kv::WatchRequest request, Duration timeout, ResponseCallback done) {
@@ -102,8 +111,6 @@ class Authorizer {
   OpenStreams& streams() { return streams_; }
 
  private:
-  friend class Submission;
-
   AuthService& service_;
   const Callbacks callbacks_;
   std::shared_ptr<const ActiveAuthState> current_state_;

@@ -1,11 +1,14 @@
 #include "net/auth/submission.hpp"
 
+#include "core/base/ensure.hpp"
 #include "core/cluster/entry.hpp"
 #include "core/replica/requests/request_traits.hpp"
 #include "net/auth/audit_text.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <string>
+#include <variant>
 
 namespace graftd::auth {
 
@@ -21,130 +24,141 @@ bool involves_leader(const kv::Request& request) {
 
 }  // namespace
 
-void Submission::authorize() && {
-  AuthContext& context = *context_;
-  Authorizer& authorizer = context.authorizer();
-  // Read the revision first: another thread may install a newer auth state at any time, and the
-  // guard must not claim a newer revision than the one that allowed the request.
-  auth_revision_ = authorizer.current_state().revision;
-  KeyAccess access = key_access_of(request_);
-  if (AuthResult error = context.authorize_keys(access)) {
-    if (involves_leader(request_) && context.claim_refresh_before_denial(*error)) {
-      return authorizer.state_sync().try_refresh(
-          context.identity().requester(),
-          [self = std::move(*this)](const AuthResult& /*failure*/) mutable {
-            std::move(self).authorize();
-          });
-    }
-    return authorizer.post_error(context.audit_denial(*std::move(error)), std::move(done_));
+void Submission::start() {
+  ensure(context_->is_authenticated(),
+         "a client is authenticated before its requests are submitted");
+  if (!exclude_empty_key(request_)) {
+    return context_->authorizer().post_error(
+        {kv::ErrorCode::bad_request, "a key must have at least one character"}, std::move(done_));
   }
-  if (context.audits_allowed_requests()) {
-    if (const std::string action = describe_admin_action(request_); !action.empty()) {
-      context.audit_allowed(action);
-    }
-  }
-  std::move(*this).forward(std::move(access));
+  access_ = key_access_of(request_);
+  authorize();
 }
 
-kv::AuthGuard Submission::make_guard(const KeyAccess& access) const {
+void Submission::authorize() {
+  // Read the revision first: another thread may install a newer auth state at any time, and the
+  // guard must not claim a newer revision than the one that allowed the request.
+  auth_revision_ = context_->authorizer().current_state().revision;
+  if (const AuthResult error = context_->authorize_keys(access_)) {
+    return on_denied(*error);
+  }
+  if (context_->audits_allowed_requests()) {
+    if (const std::string action = describe_admin_action(request_); !action.empty()) {
+      context_->audit_allowed(action);
+    }
+  }
+  send();
+}
+
+// The permission may be so new that this member has not applied it. If the read of the leader's
+// auth state fails, the second check uses the old state and reports the denial.
+void Submission::on_denied(const kv::Error& denial) {
+  Authorizer& authorizer = context_->authorizer();
+  if (involves_leader(request_) && context_->claim_refresh_before_denial(denial)) {
+    return authorizer.state_sync().try_refresh(
+        context_->identity().requester(),
+        [self = shared_from_this()](const AuthResult& /*failure*/) { self->authorize(); });
+  }
+  authorizer.post_error(context_->audit_denial(denial), std::move(done_));
+}
+
+// The request is copied, because it must be sent again if its guard turns out to be stale.
+void Submission::send() {
+  RequestOrigin origin = origin_;
+  if (!context_->is_member_request()) {
+    origin.guard = make_guard();
+  }
+  origin.client = context_->meter().record().client;
+  if (!access_.write_ranges.empty() || !access_.leases.empty()) {
+    origin.author = origin.client;
+  }
+  context_->meter().on_submitted();
+  send_to_replica_(kv::Request(request_),
+                   deadline_,
+                   std::move(origin),
+                   [self = shared_from_this()](const replica::ClientResponse& response) {
+                     self->on_response(response);
+                   });
+}
+
+void Submission::on_response(const replica::ClientResponse& response) {
+  const auto* rejection = std::get_if<kv::Error>(&response.body);
+  context_->meter().on_answered(response.stages);
+  if (rejection == nullptr) {
+    if (access_.grants_lease) {
+      ++context_->meter().record().leases;
+    }
+  } else if (rejection->code == kv::ErrorCode::auth_changed) {
+    // A request that is part of a burst may have waited for its turn beyond its first deadline.
+    const Instant now = context_->authorizer().now();
+    deadline_ = std::max(deadline_, std::min(origin_.client_deadline, now + resubmit_timeout));
+    if (now < deadline_) {
+      return retry();
+    }
+  } else if (rejection->code == kv::ErrorCode::forbidden) {
+    // The replica denied the request, so it has not been audited yet. If the leader has
+    // forwarded the error, it no longer tells its reason from its advice.
+    context_->audit_denial(kv::forbidden_lease_error());
+  }
+  respond(response);
+}
+
+// The same auth state would produce the same stale guard, so the next round needs a newer one.
+void Submission::retry() {
+  Authorizer& authorizer = context_->authorizer();
+  if (authorizer.current_state().revision > auth_revision_) {
+    return reauthenticate();
+  }
+  authorizer.state_sync().refresh(deadline_,
+                                  [self = shared_from_this()](const AuthResult& failure) {
+                                    if (failure) {
+                                      return self->done_({.body = *failure});
+                                    }
+                                    self->reauthenticate();
+                                  });
+}
+
+void Submission::reauthenticate() {
+  context_->authenticate_unknown_token([self = shared_from_this()](const AuthResult& error) {
+    if (error) {
+      return self->done_({.body = *error});
+    }
+    self->authorize();
+  });
+}
+
+// A watch can wait for a long time, during which its user may lose the permission to read its keys.
+void Submission::respond(const replica::ClientResponse& response) {
+  if (std::holds_alternative<kv::WatchRequest>(request_)) {
+    if (const AuthResult error = context_->authorize_keys(access_)) {
+      replica::ClientResponse denial = response;
+      denial.body = context_->audit_denial(*error);
+      return done_(denial);
+    }
+  }
+  done_(response);
+}
+
+// If the request uses leases, the guard lists the key ranges that the user may access, because only
+// the replica knows the keys of a lease.
+kv::AuthGuard Submission::make_guard() const {
   kv::AuthGuard guard{.auth_revision = auth_revision_};
   const std::string& user = context_->user();
-  if (!user.empty() &&
-      (access.grants_lease || access.opens_session ||
-       replica::traits_of(request_).session != nullptr) &&
-      context_->key_restrictions() != nullptr) {
+  const bool needs_owner = !user.empty() && (access_.grants_lease || access_.opens_session ||
+                                             replica::traits_of(request_).session != nullptr);
+  if (needs_owner && context_->key_restrictions() != nullptr) {
     guard.owner = {digest_of(user).value | 1U};
   }
   if (const Permissions* permissions =
-          access.leases.empty() ? nullptr : context_->key_restrictions()) {
+          access_.leases.empty() ? nullptr : context_->key_restrictions()) {
     guard.lease_key_ranges.emplace();
     for (const KeyGrant& grant : permissions->grants) {
-      if (access.inspects_leases ? grant.read : grant.write) {
+      if (access_.inspects_leases ? grant.read : grant.write) {
         guard.lease_key_ranges->push_back(grant.range);
       }
     }
   }
   return guard;
-}
-
-// The request is copied, because it must be sent again if its guard turns out to be stale.
-void Submission::forward(KeyAccess access) && {
-  AuthContext& context = *context_;
-  RequestOrigin origin = origin_;
-  if (!context.is_member_request()) {
-    origin.guard = make_guard(access);
-  }
-  origin.client = context.meter().record().client;
-  if (!access.write_ranges.empty() || !access.leases.empty()) {
-    origin.author = origin.client;
-  }
-  context.meter().on_submitted();
-  kv::Request request = request_;
-  const Instant deadline = deadline_;
-  context.authorizer().callbacks_.send_to_replica(
-      std::move(request),
-      deadline,
-      std::move(origin),
-      [self = std::move(*this),
-       access = std::move(access)](const replica::ClientResponse& response) mutable {
-        std::move(self).on_response(access, response);
-      });
-}
-
-void Submission::on_response(const KeyAccess& access, const replica::ClientResponse& response) && {
-  AuthContext& context = *context_;
-  const auto* rejection = std::get_if<kv::Error>(&response.body);
-  context.meter().on_answered(response.stages);
-  context.meter().record().leases += access.grants_lease && rejection == nullptr ? 1 : 0;
-  if (rejection != nullptr && rejection->code == kv::ErrorCode::auth_changed) {
-    // A request that is part of a burst may have waited for its turn beyond its first deadline.
-    const Instant now = context.authorizer().now();
-    deadline_ = std::max(deadline_, std::min(origin_.client_deadline, now + resubmit_timeout));
-    if (now < deadline_) {
-      return std::move(*this).resubmit();
-    }
-  }
-  if (rejection != nullptr && rejection->code == kv::ErrorCode::forbidden) {
-    // The replica denied the request, so it has not been audited yet. If the leader has
-    // forwarded the error, it no longer tells its reason from its advice.
-    context.audit_denial(kv::forbidden_lease_error());
-  }
-  // A watch can wait for a long time, so check that the user may still read its keys.
-  const bool is_watch = std::holds_alternative<kv::WatchRequest>(request_);
-  if (const AuthResult error = is_watch ? context.authorize_keys(access) : std::nullopt) {
-    replica::ClientResponse denial = response;
-    denial.body = context.audit_denial(*error);
-    return done_(denial);
-  }
-  done_(response);
-}
-
-// A client whose token was not recognized is identified again, because the new auth state may be
-// the first that contains the token.
-void Submission::resubmit() && {
-  const std::shared_ptr<AuthContext> context = context_;
-  const Instant deadline = deadline_;
-  const bool has_newer_state = context->authorizer().current_state().revision > auth_revision_;
-  AuthCallback next = [self = std::move(*this)](const AuthResult& error) mutable {
-    if (error) {
-      self.done_({.body = *error});
-    } else {
-      std::move(self).authorize();
-    }
-  };
-  auto identify = [context, next = std::move(next)](const AuthResult& failure) {
-    const bool is_unidentified = context->identity().has_token() && context->user().empty();
-    if (is_unidentified && !failure) {
-      context->finish_authentication(next);
-    } else {
-      next(failure);
-    }
-  };
-  if (has_newer_state) {
-    identify(std::nullopt);
-  } else {
-    context->authorizer().state_sync().refresh(deadline, std::move(identify));
-  }
 }
 
 }  // namespace graftd::auth
