@@ -87,7 +87,7 @@ AuthSource AuthContext::required_source() const {
   return AuthSource::cluster;
 }
 
-void AuthContext::authenticate(AuthCallback done, Duration timeout) {
+void AuthContext::authenticate(OutcomeCallback done, Duration timeout) {
   if (required_ == RequiredPermission::none || is_member_request()) {
     return finish_authentication(done);
   }
@@ -95,9 +95,9 @@ void AuthContext::authenticate(AuthCallback done, Duration timeout) {
     return refresh_and_authenticate(std::move(done));
   }
   const Instant deadline = authorizer_.now() + timeout;
-  auto resume = [self = shared_from_this(), done = std::move(done)](const AuthResult& failure) {
-    if (failure) {
-      done(failure);
+  auto resume = [self = shared_from_this(), done = std::move(done)](const AuthOutcome& refreshed) {
+    if (!refreshed) {
+      done(refreshed);
     } else {
       self->refresh_and_authenticate(done);
     }
@@ -109,35 +109,35 @@ void AuthContext::authenticate(AuthCallback done, Duration timeout) {
   authorizer_.read_header(
       deadline, [&authorizer = authorizer_, resume](const replica::ClientResponse& response) {
         if (const auto* error = std::get_if<kv::Error>(&response.body)) {
-          resume(*error);
+          resume(std::unexpected(*error));
         } else if (authorizer.current_state().source == AuthSource::none) {
-          resume(unknown_users_error());
+          resume(std::unexpected(unknown_users_error()));
         } else {
-          resume(std::nullopt);
+          resume({});
         }
       });
 }
 
-void AuthContext::refresh_and_authenticate(AuthCallback done) {
+void AuthContext::refresh_and_authenticate(OutcomeCallback done) {
   if (!identity_.has_doubtful_token() || !authorizer_.current_state().state.auth_enabled) {
     return finish_authentication(done);
   }
   authorizer_.state_sync().try_refresh(
       identity_.requester(),
-      [self = shared_from_this(), done = std::move(done)](const AuthResult& failure) {
-        if (failure) {
-          done(failure);
+      [self = shared_from_this(), done = std::move(done)](const AuthOutcome& refreshed) {
+        if (!refreshed) {
+          done(refreshed);
         } else {
           self->finish_authentication(done);
         }
       });
 }
 
-void AuthContext::authenticate_unknown_token(const AuthCallback& done) {
+void AuthContext::authenticate_unknown_token(const OutcomeCallback& done) {
   if (identity_.has_token() && user().empty()) {
     return finish_authentication(done);
   }
-  done(std::nullopt);
+  done({});
 }
 
 void AuthContext::check_optional_credentials(std::function<void(bool is_user)> done) {
@@ -152,7 +152,8 @@ void AuthContext::check_optional_credentials(std::function<void(bool is_user)> d
                     : !active.state.auth_enabled && authorizer_.service().starts_open());
   }
   requiring(RequiredPermission::authenticated)
-      ->authenticate([done = std::move(done)](const AuthResult& error) { done(!error); });
+      ->authenticate(
+          [done = std::move(done)](const AuthOutcome& allowed) { done(allowed.has_value()); });
 }
 
 std::shared_ptr<AuthContext> AuthContext::requiring(RequiredPermission required) const {
@@ -169,23 +170,24 @@ bool AuthContext::claim_refresh_before_denial(const kv::Error& denial) {
   return true;
 }
 
-void AuthContext::finish_authentication(const AuthCallback& done) {
+void AuthContext::finish_authentication(const OutcomeCallback& done) {
   identity_.identify(required_ != RequiredPermission::none);
   name_client();
-  if (AuthResult error = authorize_route()) {
-    if (claim_refresh_before_denial(*error)) {
+  if (const AuthOutcome allowed = require_route_access(); !allowed) {
+    if (claim_refresh_before_denial(allowed.error())) {
       return authorizer_.state_sync().try_refresh(
-          identity_.requester(), [self = shared_from_this(), done](const AuthResult& /*failure*/) {
+          identity_.requester(),
+          [self = shared_from_this(), done](const AuthOutcome& /*refreshed*/) {
             self->finish_authentication(done);
           });
     }
-    return done(audit_denial(*std::move(error)));
+    return done(std::unexpected(audit_denial(allowed.error())));
   }
   if (audits_allowed_requests()) {
     audit(AuditKind::allowed_request, meter_->record().method);
   }
   is_authenticated_ = true;
-  done(std::nullopt);
+  done({});
 }
 
 // A certificate names the client even where it does not count as a credential.
@@ -204,60 +206,64 @@ bool AuthContext::is_member_request() const {
 
 // ---- Route authorization ----
 
-AuthResult AuthContext::authorize_route() {
+AuthOutcome AuthContext::require_route_access() {
   if (required_ == RequiredPermission::none || is_member_request()) {
-    return std::nullopt;
+    return {};
   }
   if (!authorizer_.current_state().state.auth_enabled) {
     if (!authorizer_.service().starts_open() && !identity_.has_certificate()) {
-      return kv::error_with_advice(
+      return std::unexpected(kv::error_with_advice(
           kv::ErrorCode::unauthenticated,
           "authentication is not enabled, so this node accepts only clients with a certificate",
-          "pass -certs DIR/admin");
+          "pass -certs DIR/admin"));
     }
-    return std::nullopt;
+    return {};
   }
   if (identity_.has_token() && (user().empty() || !identity_.is_token_still_accepted())) {
-    return invalid_token_error();
+    return std::unexpected(invalid_token_error());
   }
   if (user().empty() && identity_.credentials().certificate) {
-    return kv::error_with_advice(kv::ErrorCode::unauthenticated,
-                                 "authentication required; under etcd's access rules, the "
-                                 "certificate does not name the user of this request",
-                                 "send a token from POST /v1/login");
+    return std::unexpected(
+        kv::error_with_advice(kv::ErrorCode::unauthenticated,
+                              "authentication required; under etcd's access rules, the "
+                              "certificate does not name the user of this request",
+                              "send a token from POST /v1/login"));
   }
-  return user().empty() ? unauthenticated_error() : authorize_user(authorizer_.current_state());
+  if (user().empty()) {
+    return std::unexpected(unauthenticated_error());
+  }
+  return require_user_access(authorizer_.current_state());
 }
 
-AuthResult AuthContext::authorize_user(const ActiveAuthState& active) const {
+AuthOutcome AuthContext::require_user_access(const ActiveAuthState& active) const {
   if (required_ == RequiredPermission::probe && !identity_.has_token() &&
       authorizer_.service().rules().any_certificate_may_probe) {
-    return std::nullopt;
+    return {};
   }
   const Permissions* permissions = active.permissions_of(user());
   if (permissions == nullptr && !identity_.has_token() &&
       identity_.credentials().certificate->is_member) {
-    return kv::error_with_advice(
+    return std::unexpected(kv::error_with_advice(
         kv::ErrorCode::forbidden,
         fmt::format("the certificate belongs to member {}, which may only observe", user()),
-        "pass a client's certificate directory to -certs");
+        "pass a client's certificate directory to -certs"));
   }
   if (permissions == nullptr) {
-    return kv::error_with_advice(
+    return std::unexpected(kv::error_with_advice(
         kv::ErrorCode::forbidden,
         fmt::format("the certificate belongs to {}, who is not a user", user()),
         fmt::format("an administrator can create the user: graftd client user set {} ROLE",
-                    user()));
+                    user())));
   }
   if (satisfies(*permissions, required_)) {
-    return std::nullopt;
+    return {};
   }
   const std::string permission_name(name_of(required_));
-  return forbidden_error(
+  return std::unexpected(forbidden_error(
       user(),
       required_ == RequiredPermission::keys
           ? "read or write any key"
-          : "perform this operation, which requires the permission " + permission_name);
+          : "perform this operation, which requires the permission " + permission_name));
 }
 
 // ---- Key authorization ----
@@ -270,22 +276,27 @@ const Permissions* AuthContext::key_restrictions() {
   return active.state.auth_enabled && !permissions.admin ? &permissions : nullptr;
 }
 
-AuthResult AuthContext::authorize_keys(const KeyAccess& access) {
+AuthOutcome AuthContext::require_key_access(const KeyAccess& access) {
   record_access(access, *meter_);
-  AuthResult error = authorize_route();
-  const Permissions* permissions = error ? nullptr : key_restrictions();
-  const auto denied =
-      permissions == nullptr
-          ? std::nullopt
-          : first_denied_access(*permissions, access, authorizer_.service().rules());
-  return denied ? forbidden_error(user(), *denied) : error;
+  if (AuthOutcome allowed = require_route_access(); !allowed) {
+    return allowed;
+  }
+  if (const Permissions* permissions = key_restrictions()) {
+    if (const auto denied =
+            first_denied_access(*permissions, access, authorizer_.service().rules())) {
+      return std::unexpected(forbidden_error(user(), *denied));
+    }
+  }
+  return {};
 }
 
-AuthResult AuthContext::authorize_watch(const kv::KeyRange& range) {
+AuthOutcome AuthContext::require_watch_access(const kv::KeyRange& range) {
   KeyAccess access;
   access.read_ranges.push_back(range);
-  const AuthResult error = authorize_keys(access);
-  return error ? AuthResult(audit_denial(*error)) : std::nullopt;
+  if (const AuthOutcome allowed = require_key_access(access); !allowed) {
+    return std::unexpected(audit_denial(allowed.error()));
+  }
+  return {};
 }
 
 void AuthContext::authorize_and_send(kv::Request&& request,
@@ -307,8 +318,11 @@ void AuthContext::on_access_revoked(std::function<void(const kv::Error&)> callba
 }
 
 void AuthContext::reauthorize() {
-  if (const AuthResult error = on_access_revoked_ ? authorize_route() : std::nullopt) {
-    std::exchange(on_access_revoked_, nullptr)(audit_denial(*error));
+  if (!on_access_revoked_) {
+    return;
+  }
+  if (const AuthOutcome allowed = require_route_access(); !allowed) {
+    std::exchange(on_access_revoked_, nullptr)(audit_denial(allowed.error()));
   }
 }
 

@@ -76,11 +76,11 @@ class AuthContext : public std::enable_shared_from_this<AuthContext> {
   // must have required_permission(). Key access is checked later, by authorize_and_send(), so call
   // this first.
   //
-  // `done` receives nullopt on success, `unauthenticated` or `forbidden` on denial, or another
-  // error, such as `busy` or `quorum_timeout`, if the check could not be made. Denials and allowed
-  // administrative requests are written to the audit log. `done` runs before this call returns
-  // unless the leader must be queried, or the node is starting, for which it waits up to `timeout`.
-  void authenticate(AuthCallback done, Duration timeout = Authorizer::startup_timeout);
+  // `done` receives success, `unauthenticated` or `forbidden` on denial, or another error, such as
+  // `busy` or `quorum_timeout`, if the check could not be made. Denials and allowed administrative
+  // requests are written to the audit log. `done` runs before this call returns unless the leader
+  // must be queried, or the node is starting, for which it waits up to `timeout`.
+  void authenticate(OutcomeCallback done, Duration timeout = Authorizer::startup_timeout);
 
   // Authorizes `request` for this client and passes it to the replica. `done` runs later with the
   // response; a denied request gets a kv::Error and has no effect. Requires:
@@ -104,12 +104,11 @@ class AuthContext : public std::enable_shared_from_this<AuthContext> {
   void on_access_revoked(std::function<void(const kv::Error&)> callback);
 
   // Checks that the client identified by authenticate() has required_permission(), according to
-  // this member's current users, roles and tokens. Returns nullopt if access is allowed, otherwise
-  // the error. Does not write to the audit log.
-  AuthResult authorize_route();
+  // this member's current users, roles and tokens. Does not write to the audit log.
+  AuthOutcome require_route_access();
   // Checks that the client of an open watch may read the keys in `range`, according to this
-  // member's current users, roles and tokens. Returns nullopt, or the denial after auditing it.
-  AuthResult authorize_watch(const kv::KeyRange& range);
+  // member's current users, roles and tokens. Writes a denial to the audit log.
+  AuthOutcome require_watch_access(const kv::KeyRange& range);
   // Writes the denial of this request to the audit log and returns `error` unchanged.
   kv::Error audit_denial(kv::Error error);
   // Like audit_denial(), but for a login, so that other denials cannot hide the record.
@@ -153,7 +152,7 @@ class AuthContext : public std::enable_shared_from_this<AuthContext> {
   bool is_authenticated() const { return is_authenticated_; }
 
   // Records `access` in the meter, checks the route's permission again, and then the user's grants.
-  AuthResult authorize_keys(const KeyAccess& access);
+  AuthOutcome require_key_access(const KeyAccess& access);
   // Returns true if the caller should reload the users and roles through the leader and check
   // again, instead of reporting `denial`. Only a `forbidden` error qualifies. Returning true uses
   // up this context's only such refresh, so all later calls return false.
@@ -161,7 +160,7 @@ class AuthContext : public std::enable_shared_from_this<AuthContext> {
   // Repeats authenticate() for a client whose token was unknown, because a newer auth state may be
   // the first that contains the token. Succeeds at once for any other client. Requires:
   // is_authenticated().
-  void authenticate_unknown_token(const AuthCallback& done);
+  void authenticate_unknown_token(const OutcomeCallback& done);
 
   // Returns true if this client's requests are audited even when they are allowed.
   bool audits_allowed_requests() const {
@@ -182,15 +181,15 @@ class AuthContext : public std::enable_shared_from_this<AuthContext> {
   // Returns the least source of the users with which this route may be authorized.
   AuthSource required_source() const;
   // Continues authenticate(), and reads the leader's auth state first if the token may be new.
-  void refresh_and_authenticate(AuthCallback done);
+  void refresh_and_authenticate(OutcomeCallback done);
   // Sets the user from the verified token or the certificate, and authorizes the route.
-  void finish_authentication(const AuthCallback& done);
+  void finish_authentication(const OutcomeCallback& done);
   // Records the client in the meter, where its requests also find their author.
   void name_client();
   void audit(AuditKind kind, std::string action, std::string denial_reason = {});
 
   // Checks that the identified user exists and has the route's permission.
-  AuthResult authorize_user(const ActiveAuthState& active) const;
+  AuthOutcome require_user_access(const ActiveAuthState& active) const;
   // Runs the on_access_revoked() callback if the route is no longer allowed.
   void reauthorize();
 

@@ -7,6 +7,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 namespace graftd::auth {
@@ -14,16 +15,16 @@ namespace {
 
 constexpr std::size_t name_bytes_max = 64;
 
-std::optional<kv::Error> validate_name(const std::string& name) {
+AuthOutcome require_valid_name(const std::string& name) {
   const auto is_allowed_char = [](char c) {
     return is_digit(c) || (to_lower(c) >= 'a' && to_lower(c) <= 'z') ||
            std::string_view("._-@:").find(c) != std::string_view::npos;
   };
   if (name.empty() || name.size() > name_bytes_max || !std::ranges::all_of(name, is_allowed_char)) {
-    return kv::Error{kv::ErrorCode::bad_request,
-                     "a name must be 1 to 64 letters, digits or . _ - @ :"};
+    return std::unexpected(kv::Error{kv::ErrorCode::bad_request,
+                                     "a name must be 1 to 64 letters, digits or . _ - @ :"});
   }
-  return std::nullopt;
+  return {};
 }
 
 kv::Error not_found_error(const std::string& kind, const std::string& name) {
@@ -81,65 +82,62 @@ std::string describe_map_changes(const Map& before, const Map& after, const std:
 
 }  // namespace
 
-std::optional<kv::Error> set_user(AuthState& state,
-                                  const std::string& name,
-                                  const RoleNames& roles) {
+AuthOutcome try_set_user(AuthState& state, const std::string& name, const RoleNames& roles) {
   for (const std::string& role : roles) {
     if (find_role(state, role) == nullptr) {
-      return not_found_error("role", role);
+      return std::unexpected(not_found_error("role", role));
     }
   }
   const auto [user, is_new] = state.users.try_emplace(name);
   user->second.roles = roles;
-  return is_new ? validate_name(name) : std::nullopt;
+  return is_new ? require_valid_name(name) : AuthOutcome();
 }
 
-std::optional<kv::Error> set_role(AuthState& state,
-                                  const std::string& name,
-                                  const Permissions& permissions) {
+AuthOutcome try_set_role(AuthState& state,
+                         const std::string& name,
+                         const Permissions& permissions) {
   const bool is_new = !state.roles.contains(name);
   if (name == root_name || (is_new && built_in_roles().contains(name))) {
-    return built_in_role_error(name);
+    return std::unexpected(built_in_role_error(name));
   }
   state.roles[name] = permissions;
-  return is_new ? validate_name(name) : std::nullopt;
+  return is_new ? require_valid_name(name) : AuthOutcome();
 }
 
-std::optional<kv::Error> set_password(AuthState& state, const std::string& user, std::string hash) {
+AuthOutcome try_set_password(AuthState& state, const std::string& user, std::string hash) {
   if (!state.users.contains(user)) {
-    return not_found_error("user", user);
+    return std::unexpected(not_found_error("user", user));
   }
   state.users[user].password_hash = std::move(hash);
   std::erase_if(state.tokens, [&](const auto& entry) {
     return entry.second.from_login && entry.second.user == user;
   });
-  return std::nullopt;
+  return {};
 }
 
-std::optional<kv::Error> remove_user(AuthState& state, const std::string& name) {
+AuthOutcome try_remove_user(AuthState& state, const std::string& name) {
   if (state.users.erase(name) == 0) {
-    return not_found_error("user", name);
+    return std::unexpected(not_found_error("user", name));
   }
   std::erase_if(state.tokens, [&](const auto& entry) { return entry.second.user == name; });
-  return std::nullopt;
+  return {};
 }
 
-std::optional<kv::Error> remove_role(AuthState& state, const std::string& name) {
+AuthOutcome try_remove_role(AuthState& state, const std::string& name) {
   if (state.roles.erase(name) == 0) {
-    return built_in_roles().contains(name) ? built_in_role_error(name)
-                                           : not_found_error("role", name);
+    return std::unexpected(built_in_roles().contains(name) ? built_in_role_error(name)
+                                                           : not_found_error("role", name));
   }
   for (auto& entry : state.users) {
     entry.second.roles.erase(name);
   }
-  return std::nullopt;
+  return {};
 }
 
-std::optional<kv::Error> add_token(AuthState& state,
-                                   const std::string& id,
-                                   const AccessToken& token) {
+AuthOutcome try_add_token(AuthState& state, const std::string& id, const AccessToken& token) {
   if (!state.users.contains(token.user)) {
-    return kv::Error{kv::ErrorCode::not_found, "user not found; specify a role to create the user"};
+    return std::unexpected(
+        kv::Error{kv::ErrorCode::not_found, "user not found; specify a role to create the user"});
   }
   std::set<std::pair<std::optional<WallInstant>, std::string>> login_tokens;
   for (const auto& [other_id, other] : state.tokens) {
@@ -151,11 +149,14 @@ std::optional<kv::Error> add_token(AuthState& state,
     state.tokens.erase(login_tokens.begin()->second);
   }
   state.tokens[id] = token;
-  return std::nullopt;
+  return {};
 }
 
-std::optional<kv::Error> revoke_token(AuthState& state, const std::string& id) {
-  return state.tokens.erase(id) == 0 ? std::optional(not_found_error("token", id)) : std::nullopt;
+AuthOutcome try_revoke_token(AuthState& state, const std::string& id) {
+  if (state.tokens.erase(id) == 0) {
+    return std::unexpected(not_found_error("token", id));
+  }
+  return {};
 }
 
 void prune_login_tokens(AuthState& state, WallInstant now) {
@@ -170,13 +171,13 @@ void prune_api_tokens(AuthState& state, WallInstant now) {
   });
 }
 
-std::optional<kv::Error> check_lockout(const AuthState& before,
-                                       const AuthState& after,
-                                       const std::string& acting_user) {
+AuthOutcome require_no_lockout(const AuthState& before,
+                               const AuthState& after,
+                               const std::string& acting_user) {
   if (after.auth_enabled && !has_administrator(after)) {
-    return kv::Error{
+    return std::unexpected(kv::Error{
         kv::ErrorCode::conflict,
-        "the change would leave the cluster without an administrator; create another one first"};
+        "the change would leave the cluster without an administrator; create another one first"});
   }
   const auto is_usable_admin = [&](const auto& user) {
     const auto belongs_to_user = [&](const auto& token) { return token.second.user == user.first; };
@@ -186,11 +187,12 @@ std::optional<kv::Error> check_lockout(const AuthState& before,
   };
   if (after.auth_enabled && !before.auth_enabled &&
       std::ranges::none_of(after.users, is_usable_admin)) {
-    return kv::Error{kv::ErrorCode::conflict,
-                     "creating the first administrator enables authentication, but this one has no "
-                     "credentials; use `graftd client token new NAME -role admin`"};
+    return std::unexpected(
+        kv::Error{kv::ErrorCode::conflict,
+                  "creating the first administrator enables authentication, but this one has no "
+                  "credentials; use `graftd client token new NAME -role admin`"});
   }
-  return std::nullopt;
+  return {};
 }
 
 std::string describe_changes(const AuthState& before, const AuthState& after) {

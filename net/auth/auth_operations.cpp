@@ -18,35 +18,37 @@ constexpr std::string_view administrators_turn = "an administrator";
 Authorizer& authorizer_of(const AuthOperation& op) { return op.context->authorizer(); }
 
 // Returns a callback that runs `next` on success and passes an error to `op.fail`.
-AuthCallback on_success(const AuthOperation& op, std::function<void()> next) {
-  return
-      [op, next = std::move(next)](const AuthResult& error) { error ? op.fail(*error) : next(); };
+OutcomeCallback on_success(const AuthOperation& op, std::function<void()> next) {
+  return [op, next = std::move(next)](const AuthOutcome& outcome) {
+    outcome ? next() : op.fail(outcome.error());
+  };
 }
 
 // Checks that the client may make this change. While authentication is disabled, a change requires
 // a client certificate. Otherwise the first client to connect could take over the cluster, and
 // secrets would be sent in plaintext. open_until_auth_enable accepts that risk.
-AuthResult validate_change(AuthContext& auth_context,
-                           const AuthState& before,
-                           const AuthState& after) {
+AuthOutcome authorize_change(AuthContext& auth_context,
+                             const AuthState& before,
+                             const AuthState& after) {
   const AccessRules& rules = auth_context.authorizer().service().rules();
   const bool lacks_root = after.auth_enabled && !has_root_user(after);
   if (!rules.has_builtin_roles && lacks_root && has_root_user(before)) {
-    return kv::Error{kv::ErrorCode::conflict,
-                     "the user root must keep the role root; disable authentication first"};
+    return std::unexpected(
+        kv::Error{kv::ErrorCode::conflict,
+                  "the user root must keep the role root; disable authentication first"});
   }
   // An open store, or one that has its root user, locks nobody out.
   if (rules.open_until_auth_enable && !lacks_root) {
-    return std::nullopt;
+    return {};
   }
   if (!before.auth_enabled && !auth_context.identity().has_client_certificate()) {
-    return auth_context.audit_denial(kv::error_with_advice(
+    return std::unexpected(auth_context.audit_denial(kv::error_with_advice(
         kv::ErrorCode::conflict,
         "until authentication is enabled, changing users, roles and tokens requires a client "
         "certificate",
-        "create one with `graftd cert new -client NAME`, and pass -certs to nodes and clients"));
+        "create one with `graftd cert new -client NAME`, and pass -certs to nodes and clients")));
   }
-  return check_lockout(before, after, auth_context.user());
+  return require_no_lockout(before, after, auth_context.user());
 }
 
 // Replaces `before` with `after` by compare-and-swap and audits the change. Calls `on_conflict` if
@@ -76,18 +78,17 @@ void write_auth_state(const AuthOperation& op,
 
 // Does the work of update_auth_state() for a caller that has its turn. It can still conflict with
 // an update from another thread or member.
-void apply_edit(const AuthOperation& op, const AuthEdit& edit, const std::function<void()>& done) {
+void apply_edit(const AuthOperation& op, const StateEdit& edit, const std::function<void()>& done) {
   read_auth_state(op, [=](const ActiveAuthState& before) {
     AuthState after = before.state;
-    AuthResult error = edit(after);
-    if (!error && after == before.state) {
+    if (const AuthOutcome edited = edit(after); !edited) {
+      return op.fail(edited.error());
+    }
+    if (after == before.state) {
       return done();
     }
-    if (!error) {
-      error = validate_change(*op.context, before.state, after);
-    }
-    if (error) {
-      return op.fail(*error);
+    if (const AuthOutcome allowed = authorize_change(*op.context, before.state, after); !allowed) {
+      return op.fail(allowed.error());
     }
     prune_login_tokens(after, authorizer_of(op).wall_now());
     write_auth_state(op, before, after, done, [=] {
@@ -119,10 +120,10 @@ IssuedToken generate_token(const AccessToken& token) {
 }
 
 // Returns an edit that applies `prepare` and then adds the token.
-AuthEdit adding_token(const IssuedToken& issued, const AuthEdit& prepare) {
+StateEdit adding_token(const IssuedToken& issued, const StateEdit& prepare) {
   return [prepare, issued](AuthState& state) {
-    const AuthResult error = prepare(state);
-    return error ? error : add_token(state, issued.id, issued.stored);
+    const AuthOutcome prepared = prepare(state);
+    return prepared ? try_add_token(state, issued.id, issued.stored) : prepared;
   };
 }
 
@@ -177,12 +178,13 @@ void issue_login_token(const AuthOperation& op,
                        const LoginRequest& login,
                        const std::string& hash,
                        TokenCallback done) {
-  const auto check_password_unchanged = [user = login.user, hash](const AuthState& state) {
-    return password_hash_of(state, user) == hash ? AuthResult() : invalid_login_error();
+  const auto require_same_password = [user = login.user, hash](const AuthState& state) {
+    return password_hash_of(state, user) == hash ? AuthOutcome()
+                                                 : std::unexpected(invalid_login_error());
   };
   Authorizer& authorizer = op.context->authorizer();
-  if (const AuthResult error = check_password_unchanged(authorizer.current_state().state)) {
-    return op.fail(op.context->audit_failed_login(*error));
+  if (const AuthOutcome same = require_same_password(authorizer.current_state().state); !same) {
+    return op.fail(op.context->audit_failed_login(same.error()));
   }
   op.context->identity().on_logged_in();
   const WallInstant now = authorizer_of(op).wall_now();
@@ -200,7 +202,7 @@ void issue_login_token(const AuthOperation& op,
                                             .expires_at = now + authorizer.service().login_ttl(),
                                             .from_login = true});
   apply_edit(op,
-             adding_token(token, check_password_unchanged),
+             adding_token(token, require_same_password),
              [&authorizer, is_shared, token, done = std::move(done)] {
                if (is_shared) {
                  authorizer.service().set_shared_login_token(token.stored.user, token.bearer_token);
@@ -243,14 +245,14 @@ void check_password(const AuthOperation& op, const LoginRequest& login, const To
       [matches, hash, password = login.password, cost = authorizer.service().bcrypt_cost()] {
         *matches = net::verify_password(password, hash, cost);
       },
-      [=, queued_at = authorizer_of(op).now()](const AuthResult& failure) {
-        if (!failure && *matches) {
+      [=, queued_at = authorizer_of(op).now()](const AuthOutcome& hashed) {
+        if (hashed && *matches) {
           return queue_login(op, queued_at, login, hash, done);
         }
-        if (!failure && account != nullptr) {
+        if (hashed && account != nullptr) {
           account->count_failed_login();
         }
-        op.fail(op.context->audit_failed_login(failure.value_or(invalid_login_error())));
+        op.fail(op.context->audit_failed_login(hashed.error_or(invalid_login_error())));
       });
 }
 
@@ -260,9 +262,8 @@ void read_auth_state(const AuthOperation& op, std::function<void(const ActiveAut
   op.context->authorizer().state_sync().refresh(
       op.deadline, on_success(op, [op, done = std::move(done)] {
         const auto active = op.context->authorizer().service().current_state();
-        const AuthResult error = op.context->authorize_route();
-        if (error) {
-          op.fail(op.context->audit_denial(*error));
+        if (const AuthOutcome allowed = op.context->require_route_access(); !allowed) {
+          op.fail(op.context->audit_denial(allowed.error()));
         } else {
           done(*active);
         }
@@ -270,7 +271,7 @@ void read_auth_state(const AuthOperation& op, std::function<void(const ActiveAut
 }
 
 void update_auth_state(const AuthOperation& op,
-                       const AuthEdit& edit,
+                       const StateEdit& edit,
                        const std::function<void()>& done) {
   authorizer_of(op).updates().run_in_turn([=](const std::function<void()>& on_finished) {
     const AuthOperation turn{op.context, op.deadline, ending_turn(op.fail, on_finished)};
@@ -305,7 +306,7 @@ void hash_new_password(const AuthOperation& op,
 
 void issue_token(const AuthOperation& op,
                  const AccessToken& token,
-                 const AuthEdit& prepare,
+                 const StateEdit& prepare,
                  const TokenCallback& done) {
   const IssuedToken issued = generate_token(token);
   const auto prune_and_prepare = [prepare, now = authorizer_of(op).wall_now()](AuthState& state) {
@@ -320,7 +321,7 @@ void log_in(const AuthOperation& op, const LoginRequest& login, const TokenCallb
     return op.fail(op.context->audit_failed_login(invalid_login_error()));
   }
   Authorizer& authorizer = op.context->authorizer();
-  const AuthCallback on_refreshed = on_success(op, [=, &authorizer] {
+  const OutcomeCallback on_refreshed = on_success(op, [=, &authorizer] {
     if (!authorizer.current_state().state.auth_enabled) {
       op.context->meter().ignore_errors();  // Clients continue without a token.
       return op.fail(

@@ -30,10 +30,10 @@ struct AuthOperation {
   std::optional<std::weak_ptr<const void>> call{};  // As in RequestOrigin.
 };
 
-// Modifies a copy of the auth state, usually with the functions in auth_edits.hpp. Returns nullopt
-// on success, or an error that aborts the update. It runs again on a fresh copy after a concurrent
-// update, so it must be repeatable.
-using AuthEdit = std::function<std::optional<kv::Error>(AuthState&)>;
+// Modifies a copy of the auth state, usually with the functions in auth_edits.hpp. An error aborts
+// the update. The edit runs again on a fresh copy after a concurrent update, so it must be
+// repeatable.
+using StateEdit = std::function<AuthOutcome(AuthState&)>;
 // Receives a token that was issued successfully, including its secret.
 using TokenCallback = std::function<void(const IssuedToken&)>;
 
@@ -50,7 +50,7 @@ void read_auth_state(const AuthOperation& op, std::function<void(const ActiveAut
 // administrators, or if authentication is disabled and the client has no client certificate (except
 // under etcd's rules).
 void update_auth_state(const AuthOperation& op,
-                       const AuthEdit& edit,
+                       const StateEdit& edit,
                        const std::function<void()>& done);
 
 // Hashes `password` on the hash worker and passes the hash to `done`. Calls `op.fail` with
@@ -65,7 +65,7 @@ void hash_new_password(const AuthOperation& op,
 // user; it must not be empty. Calls `op.fail` if the update fails.
 void issue_token(const AuthOperation& op,
                  const AccessToken& token,
-                 const AuthEdit& prepare,
+                 const StateEdit& prepare,
                  const TokenCallback& done);
 
 // The arguments of log_in(): a user name and a plaintext password.

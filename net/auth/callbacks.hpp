@@ -5,6 +5,7 @@
 #include "net/clients/client_budget.hpp"
 
 #include <cstdint>
+#include <expected>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -55,11 +56,11 @@ using ResponseCallback = std::function<void(const replica::ClientResponse&)>;
 using SendFunction =
     std::function<void(kv::Request&&, Instant deadline, RequestOrigin&&, ResponseCallback&&)>;
 
-// The outcome of an authentication or authorization step: nullopt on success, otherwise the error
-// for the client.
-using AuthResult = std::optional<kv::Error>;
-// Receives the outcome of an asynchronous auth step: nullopt on success, otherwise the error.
-using AuthCallback = std::function<void(const AuthResult&)>;
+// The outcome of an authentication or authorization step. It is true if the step has succeeded, and
+// otherwise holds the error for the client.
+using AuthOutcome = std::expected<void, kv::Error>;
+// Receives the outcome of an asynchronous auth step.
+using OutcomeCallback = std::function<void(const AuthOutcome&)>;
 
 // Returns the error for a step that was dropped, because too many others are waiting.
 inline kv::Error too_many_attempts_error() {

@@ -16,18 +16,18 @@ class HashJobs {
   // The arguments must outlive this object.
   HashJobs(HashQueue& queue, const Callbacks& callbacks) : queue_(queue), callbacks_(callbacks) {}
 
-  // Runs `job` on the hash thread, then calls `done` with nullopt on this thread. `done` receives
+  // Runs `job` on the hash thread, then calls `done` with success on this thread. `done` receives
   // `busy` instead if the job is dropped, because the queue is full or `is_awaited` has returned
   // false; see HashQueue::Job.
   void run(const Requester& requester,
            std::function<bool()> is_awaited,
            std::function<void()> job,
-           AuthCallback done);
+           OutcomeCallback done);
 
  private:
   HashQueue& queue_;
   const Callbacks& callbacks_;
-  std::map<std::uint64_t, AuthCallback> waiting_;  // By job ID.
+  std::map<std::uint64_t, OutcomeCallback> waiting_;  // By job ID.
   std::uint64_t last_job_id_ = 0;
 };
 

@@ -27,28 +27,30 @@ bool is_harmless(const ActiveAuthState& before, const AuthState& after, WallInst
 
 }  // namespace
 
-void StateSync::refresh(Instant deadline, AuthCallback done) {
+void StateSync::refresh(Instant deadline, OutcomeCallback done) {
   auto on_response = [this, done = std::move(done)](const replica::ClientResponse& response) {
     if (const auto* found = std::get_if<kv::GetResponse>(&response.body)) {
       service_.update_state(AuthSource::cluster, {found->mod_revision, found->value.bytes()});
     } else if (const auto* error = std::get_if<kv::Error>(&response.body)) {
-      return done(*error);
+      return done(std::unexpected(*error));
     } else {
-      return done(kv::Error{kv::ErrorCode::quorum_timeout,
-                            "timed out waiting for a leader to confirm the current permissions"});
+      return done(std::unexpected(
+          kv::Error{kv::ErrorCode::quorum_timeout,
+                    "timed out waiting for a leader to confirm the current permissions"}));
     }
-    done(std::nullopt);
+    done({});
   };
   callbacks_.send_to_replica(kv::GetAuthRequest{}, deadline, {}, std::move(on_response));
 }
 
 // A call cannot join the read that is in flight, because that read may have begun before the
 // caller's token was issued.
-void StateSync::try_refresh(const Requester& requester, AuthCallback done) {
-  const std::optional<AuthCallback> dropped = waiting_refreshes_.push(requester, std::move(done));
+void StateSync::try_refresh(const Requester& requester, OutcomeCallback done) {
+  const std::optional<OutcomeCallback> dropped =
+      waiting_refreshes_.push(requester, std::move(done));
   start_shared_refresh();
   if (dropped) {
-    (*dropped)(too_many_attempts_error());
+    (*dropped)(std::unexpected(too_many_attempts_error()));
   }
 }
 
@@ -58,9 +60,9 @@ void StateSync::start_shared_refresh() {
   }
   is_refreshing_ = true;
   refresh(callbacks_.now() + refresh_timeout,
-          [this, waiters = waiting_refreshes_.pop_all()](const AuthResult& failure) {
-            for (const AuthCallback& waiter : waiters) {
-              waiter(failure);
+          [this, waiters = waiting_refreshes_.pop_all()](const AuthOutcome& refreshed) {
+            for (const OutcomeCallback& waiter : waiters) {
+              waiter(refreshed);
             }
             is_refreshing_ = false;
             start_shared_refresh();

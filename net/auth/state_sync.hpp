@@ -22,15 +22,15 @@ class StateSync {
       : service_(service), callbacks_(callbacks) {}
 
   // Brings this node's state, including the users, roles and tokens, up to date with a linearizable
-  // read, which waits until the node has recovered. `done` receives nullopt on success, or an error
-  // such as `quorum_timeout` if the read fails or does not finish by `deadline`.
-  void refresh(Instant deadline, AuthCallback done);
+  // read, which waits until the node has recovered. `done` receives success, or an error such as
+  // `quorum_timeout` if the read fails or does not finish by `deadline`.
+  void refresh(Instant deadline, OutcomeCallback done);
   // Brings this node's copy of the users, roles and tokens up to date with a linearizable read.
   // Unlike refresh(), it runs one read at a time, and all calls that arrive during a read
-  // share the next one, so unauthenticated clients may trigger it. `done` receives nullopt on
-  // success, an error after at most twice refresh_timeout, or `busy` if too many calls are waiting
-  // and `requester` has the most.
-  void try_refresh(const Requester& requester, AuthCallback done);
+  // share the next one, so unauthenticated clients may trigger it. `done` receives success, an
+  // error after at most twice refresh_timeout, or `busy` if too many calls are waiting and
+  // `requester` has the most.
+  void try_refresh(const Requester& requester, OutcomeCallback done);
 
   // Replaces the auth state `before` with `after` by compare-and-swap. `done`
   // receives the replica's response: a kv::AppliedResponse, or `auth_changed` if another update
@@ -46,7 +46,7 @@ class StateSync {
 
   AuthService& service_;
   const Callbacks& callbacks_;
-  FairQueue<AuthCallback> waiting_refreshes_{waiting_refreshes_max};
+  FairQueue<OutcomeCallback> waiting_refreshes_{waiting_refreshes_max};
   bool is_refreshing_ = false;
 };
 

@@ -39,8 +39,8 @@ void Submission::authorize() {
   // Read the revision first: another thread may install a newer auth state at any time, and the
   // guard must not claim a newer revision than the one that allowed the request.
   auth_revision_ = context_->authorizer().current_state().revision;
-  if (const AuthResult error = context_->authorize_keys(access_)) {
-    return on_denied(*error);
+  if (const AuthOutcome allowed = context_->require_key_access(access_); !allowed) {
+    return on_denied(allowed.error());
   }
   if (context_->audits_allowed_requests()) {
     if (const std::string action = describe_admin_action(request_); !action.empty()) {
@@ -57,7 +57,7 @@ void Submission::on_denied(const kv::Error& denial) {
   if (involves_leader(request_) && context_->claim_refresh_before_denial(denial)) {
     return authorizer.state_sync().try_refresh(
         context_->identity().requester(),
-        [self = shared_from_this()](const AuthResult& /*failure*/) { self->authorize(); });
+        [self = shared_from_this()](const AuthOutcome& /*refreshed*/) { self->authorize(); });
   }
   authorizer.post_error(context_->audit_denial(denial), std::move(done_));
 }
@@ -110,18 +110,18 @@ void Submission::retry() {
     return reauthenticate();
   }
   authorizer.state_sync().refresh(deadline_,
-                                  [self = shared_from_this()](const AuthResult& failure) {
-                                    if (failure) {
-                                      return self->done_({.body = *failure});
+                                  [self = shared_from_this()](const AuthOutcome& refreshed) {
+                                    if (!refreshed) {
+                                      return self->done_({.body = refreshed.error()});
                                     }
                                     self->reauthenticate();
                                   });
 }
 
 void Submission::reauthenticate() {
-  context_->authenticate_unknown_token([self = shared_from_this()](const AuthResult& error) {
-    if (error) {
-      return self->done_({.body = *error});
+  context_->authenticate_unknown_token([self = shared_from_this()](const AuthOutcome& allowed) {
+    if (!allowed) {
+      return self->done_({.body = allowed.error()});
     }
     self->authorize();
   });
@@ -130,9 +130,9 @@ void Submission::reauthenticate() {
 // A watch can wait for a long time, during which its user may lose the permission to read its keys.
 void Submission::respond(const replica::ClientResponse& response) {
   if (std::holds_alternative<kv::WatchRequest>(request_)) {
-    if (const AuthResult error = context_->authorize_keys(access_)) {
+    if (const AuthOutcome allowed = context_->require_key_access(access_); !allowed) {
       replica::ClientResponse denial = response;
-      denial.body = context_->audit_denial(*error);
+      denial.body = context_->audit_denial(allowed.error());
       return done_(denial);
     }
   }

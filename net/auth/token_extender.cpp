@@ -32,12 +32,13 @@ void TokenExtender::start_extension() {
   }
   is_extending_ = true;
   next_extension_at_ = callbacks_.now() + extension_interval;
-  sync_.refresh(callbacks_.now() + StateSync::refresh_timeout, [this](const AuthResult& failure) {
-    is_extending_ = false;
-    if (!failure) {
-      write_extensions();
-    }
-  });
+  sync_.refresh(callbacks_.now() + StateSync::refresh_timeout,
+                [this](const AuthOutcome& refreshed) {
+                  is_extending_ = false;
+                  if (refreshed) {
+                    write_extensions();
+                  }
+                });
 }
 
 // The outcome of the write is not needed: the next attempt finds out which extensions remain.

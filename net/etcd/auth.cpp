@@ -75,20 +75,19 @@ struct AuthCall {
   }
 
   // Applies `edit` to the replicated auth state, then sends an empty response or the error.
-  void update_state(const auth::AuthEdit& edit) const {
+  void update_state(const auth::StateEdit& edit) const {
     auth::update_auth_state(op, edit, [call = *this] { call.send_response(); });
   }
 
   // Reads the current auth state and sends the response that `fill` writes, or the error that
   // `fill` returns.
   void read_state(
-      std::function<auth::AuthResult(const auth::ActiveAuthState&, ProtoResponse&)> fill) const {
+      std::function<auth::AuthOutcome(const auth::ActiveAuthState&, ProtoResponse&)> fill) const {
     auth::read_auth_state(
         op, [call = *this, fill = std::move(fill)](const auth::ActiveAuthState& active) {
           ProtoResponse response;
-          const auth::AuthResult error = fill(active, response);
-          if (error) {
-            call.op.fail(*error);
+          if (const auth::AuthOutcome filled = fill(active, response); !filled) {
+            call.op.fail(filled.error());
           } else {
             call.send_response(std::move(response));
           }
@@ -107,12 +106,16 @@ const auth::AccessRules& rules_of(ServiceContext& context) {
 }
 
 // Checks the name of a new user or role. etcd allows any characters.
-auth::AuthResult check_new_name(const std::string& kind, const std::string& name) {
+auth::AuthOutcome validate_new_name(const std::string& kind, const std::string& name) {
   constexpr std::size_t bytes_max = 1024;
   if (name.size() > bytes_max) {
-    return kv::Error{kv::ErrorCode::bad_request, "a name may have at most 1024 bytes"};
+    return std::unexpected(
+        kv::Error{kv::ErrorCode::bad_request, "a name may have at most 1024 bytes"});
   }
-  return name.empty() ? auth_argument_error(kind + " name is empty") : auth::AuthResult();
+  if (name.empty()) {
+    return std::unexpected(auth_argument_error(kind + " name is empty"));
+  }
+  return {};
 }
 
 bool role_exists(const auth::AuthState& state,
@@ -123,14 +126,14 @@ bool role_exists(const auth::AuthState& state,
 }
 
 // Denies UserGet or RoleGet, unless `client` is an administrator or the user or role `is_own`.
-auth::AuthResult authorize_lookup(auth::AuthContext& client,
-                                  const auth::ActiveAuthState& active,
-                                  bool is_own) {
+auth::AuthOutcome require_lookup_access(auth::AuthContext& client,
+                                        const auth::ActiveAuthState& active,
+                                        bool is_own) {
   if (!active.state.auth_enabled || is_own || active.trust_of(client.user()) == net::Trust::admin) {
-    return std::nullopt;
+    return {};
   }
-  return client.audit_denial(
-      {kv::ErrorCode::forbidden, client.user() + " may not read other users and their roles"});
+  return std::unexpected(client.audit_denial(
+      {kv::ErrorCode::forbidden, client.user() + " may not read other users and their roles"}));
 }
 
 void write_permission(pb::Permission& out, const auth::KeyGrant& grant) {
@@ -150,16 +153,16 @@ void write_permission(pb::Permission& out, const auth::KeyGrant& grant) {
 
 // Replaces the role's grant for exactly `grant.range`. A grant that allows neither reads nor writes
 // removes the existing one. The grants of the role "root" have no effect.
-auth::AuthResult set_grant(auth::AuthState& state,
-                           const std::string& role,
-                           const auth::KeyGrant& grant,
-                           const auth::AccessRules& rules) {
+auth::AuthOutcome try_set_grant(auth::AuthState& state,
+                                const std::string& role,
+                                const auth::KeyGrant& grant,
+                                const auth::AccessRules& rules) {
   if (!role_exists(state, role, rules)) {
-    return role_not_found();
+    return std::unexpected(role_not_found());
   }
   const auto stored = state.roles.find(role);
   if (stored == state.roles.end()) {
-    return role == auth::root_name ? auth::AuthResult() : auth::set_role(state, role, {});
+    return role == auth::root_name ? auth::AuthOutcome() : auth::try_set_role(state, role, {});
   }
   std::vector<auth::KeyGrant>& grants = stored->second.grants;
   const auto removed = std::erase_if(
@@ -170,46 +173,46 @@ auth::AuthResult set_grant(auth::AuthState& state,
     };
     grants.insert(std::ranges::find_if(grants, starts_later), grant);
   } else if (removed == 0) {
-    return precondition_error("permission is not granted to the role");
+    return std::unexpected(precondition_error("permission is not granted to the role"));
   }
-  return std::nullopt;
+  return {};
 }
 
-auth::AuthResult add_user(auth::AuthState& state,
-                          const std::string& name,
-                          const std::string& hash,
-                          const auth::AccessRules& rules) {
+auth::AuthOutcome try_add_user(auth::AuthState& state,
+                               const std::string& name,
+                               const std::string& hash,
+                               const auth::AccessRules& rules) {
   if (state.users.contains(name)) {
-    return precondition_error("user name already exists");
+    return std::unexpected(precondition_error("user name already exists"));
   }
-  auth::AuthResult error = check_new_name("user", name);
-  if (!error && !rules.accepts_any_name) {
-    error = auth::set_user(state, name, {});
+  auth::AuthOutcome added = validate_new_name("user", name);
+  if (added && !rules.accepts_any_name) {
+    added = auth::try_set_user(state, name, {});
   }
   state.users[name].password_hash = hash;
-  return error;
+  return added;
 }
 
 // etcd's documentation instructs operators to create the role "root". If that
 // role is built in, adding it succeeds without effect.
-auth::AuthResult add_role(auth::AuthState& state,
-                          const std::string& name,
-                          const auth::AccessRules& rules) {
+auth::AuthOutcome try_add_role(auth::AuthState& state,
+                               const std::string& name,
+                               const auth::AccessRules& rules) {
   if (rules.has_builtin_roles && name == auth::root_name) {
-    return std::nullopt;
+    return {};
   }
   // The new role must not hide a built-in one that a user has.
   const auto has_role = [&](const auto& user) { return user.second.roles.contains(name); };
   if (role_exists(state, name, rules) ||
       (name != auth::root_name && std::ranges::any_of(state.users, has_role))) {
-    return precondition_error("role name already exists");
+    return std::unexpected(precondition_error("role name already exists"));
   }
-  auth::AuthResult error = check_new_name("role", name);
-  if (!error && !rules.accepts_any_name) {
-    return auth::set_role(state, name, {});
+  auth::AuthOutcome valid = validate_new_name("role", name);
+  if (valid && !rules.accepts_any_name) {
+    return auth::try_set_role(state, name, {});
   }
   state.roles.try_emplace(name);
-  return error;
+  return valid;
 }
 
 // Anyone may call AuthStatus, so concurrent calls share one read of the auth state. That read is
@@ -217,10 +220,10 @@ auth::AuthResult add_role(auth::AuthState& state,
 void send_auth_status(const AuthCall<pb::AuthStatusResponse>& call) {
   auth::Authorizer& authorizer = call.context->authorizer();
   const Instant timeout = authorizer.now() + auth::StateSync::refresh_timeout;
-  const auto on_read = [call, timeout, &authorizer](const auth::AuthResult& failure) {
-    if (const Instant now = authorizer.now(); failure) {
+  const auto on_read = [call, timeout, &authorizer](const auth::AuthOutcome& refreshed) {
+    if (const Instant now = authorizer.now(); !refreshed) {
       return now >= timeout && now < call.op.deadline ? send_auth_status(call)
-                                                      : call.op.fail(*failure);
+                                                      : call.op.fail(refreshed.error());
     }
     const auth::ActiveAuthState& active = authorizer.current_state();
     pb::AuthStatusResponse response;
@@ -237,13 +240,14 @@ void handle_auth_enable(ServiceContext& context,
                         const pb::AuthRequest& /*request*/,
                         const AuthResponder& respond) {
   const auth::AccessRules rules = rules_of(context);
-  UpdateCall(context, respond).update_state([=](auth::AuthState& state) -> auth::AuthResult {
+  UpdateCall(context, respond).update_state([=](auth::AuthState& state) -> auth::AuthOutcome {
     if (!(rules.has_builtin_roles ? auth::has_administrator(state) : auth::has_root_user(state))) {
-      return precondition_error(state.users.contains("root") ? "root user does not have root role"
-                                                             : "root user does not exist");
+      return std::unexpected(precondition_error(state.users.contains("root")
+                                                    ? "root user does not have root role"
+                                                    : "root user does not exist"));
     }
     state.auth_enabled = true;
-    return std::nullopt;
+    return {};
   });
 }
 
@@ -253,7 +257,7 @@ void handle_auth_disable(ServiceContext& context,
   UpdateCall(context, respond).update_state([](auth::AuthState& state) {
     std::erase_if(state.tokens, [](const auto& entry) { return entry.second.from_login; });
     state.auth_enabled = false;
-    return auth::AuthResult();
+    return auth::AuthOutcome();
   });
 }
 
@@ -293,7 +297,8 @@ void handle_user_add(ServiceContext& context,
   const UpdateCall call(context, respond);
   const auth::AccessRules rules = rules_of(context);
   const auto add = [call, rules, name = request.name()](const std::string& hash) {
-    call.update_state([=](auth::AuthState& state) { return add_user(state, name, hash, rules); });
+    call.update_state(
+        [=](auth::AuthState& state) { return try_add_user(state, name, hash, rules); });
   };
   if (request.options().no_password()) {
     add("");
@@ -307,18 +312,19 @@ void handle_user_get(ServiceContext& context,
                      const Responder<pb::AuthRolesResponse>& respond) {
   AuthCall(context, respond)
       .read_state([request, client = context.auth_context()](const auth::ActiveAuthState& active,
-                                                             auto& response) -> auth::AuthResult {
-        if (auto denial = authorize_lookup(*client, active, request.name() == client->user())) {
-          return denial;
+                                                             auto& response) -> auth::AuthOutcome {
+        if (auto allowed = require_lookup_access(*client, active, request.name() == client->user());
+            !allowed) {
+          return allowed;
         }
         const auto user = active.state.users.find(request.name());
         if (user == active.state.users.end()) {
-          return user_not_found();
+          return std::unexpected(user_not_found());
         }
         for (const std::string& role : user->second.roles) {
           response.add_roles(role);
         }
-        return std::nullopt;
+        return {};
       });
 }
 
@@ -329,7 +335,7 @@ void handle_user_list(ServiceContext& context,
     for (const auto& user : active.state.users) {
       response.add_users(user.first);
     }
-    return auth::AuthResult();
+    return auth::AuthOutcome();
   });
 }
 
@@ -337,12 +343,15 @@ void handle_user_delete(ServiceContext& context,
                         const pb::AuthUserRequest& request,
                         const AuthResponder& respond) {
   const auth::AccessRules rules = rules_of(context);
-  UpdateCall(context, respond).update_state([=](auth::AuthState& state) -> auth::AuthResult {
+  UpdateCall(context, respond).update_state([=](auth::AuthState& state) -> auth::AuthOutcome {
     const std::string& name = request.name();
     if (!rules.has_builtin_roles && state.auth_enabled && name == auth::root_name) {
-      return invalid_management();
+      return std::unexpected(invalid_management());
     }
-    return state.users.contains(name) ? auth::remove_user(state, name) : user_not_found();
+    if (!state.users.contains(name)) {
+      return std::unexpected(user_not_found());
+    }
+    return auth::try_remove_user(state, name);
   });
 }
 
@@ -351,8 +360,11 @@ void handle_user_change_password(ServiceContext& context,
                                  const AuthResponder& respond) {
   const UpdateCall call(context, respond);
   const auto change = [call, name = request.name()](const std::string& hash) {
-    call.update_state([name, hash](auth::AuthState& state) {
-      return state.users.contains(name) ? auth::set_password(state, name, hash) : user_not_found();
+    call.update_state([name, hash](auth::AuthState& state) -> auth::AuthOutcome {
+      if (!state.users.contains(name)) {
+        return std::unexpected(user_not_found());
+      }
+      return auth::try_set_password(state, name, hash);
     });
   };
   if (request.password().empty() && !request.hashedpassword().empty()) {
@@ -369,14 +381,15 @@ void handle_user_grant_role(ServiceContext& context,
                             const pb::AuthUserGrantRoleRequest& request,
                             const AuthResponder& respond) {
   const auth::AccessRules rules = rules_of(context);
-  UpdateCall(context, respond).update_state([=](auth::AuthState& state) -> auth::AuthResult {
+  UpdateCall(context, respond).update_state([=](auth::AuthState& state) -> auth::AuthOutcome {
     if (!state.users.contains(request.user())) {
-      return user_not_found();
+      return std::unexpected(user_not_found());
     }
     state.users[request.user()].roles.insert(request.role());
-    return request.role() != auth::root_name && !role_exists(state, request.role(), rules)
-               ? role_not_found()
-               : auth::AuthResult();
+    if (request.role() != auth::root_name && !role_exists(state, request.role(), rules)) {
+      return std::unexpected(role_not_found());
+    }
+    return {};
   });
 }
 
@@ -384,16 +397,18 @@ void handle_user_revoke_role(ServiceContext& context,
                              const pb::AuthUserRevokeRoleRequest& request,
                              const AuthResponder& respond) {
   const auth::AccessRules rules = rules_of(context);
-  UpdateCall(context, respond).update_state([=](auth::AuthState& state) -> auth::AuthResult {
+  UpdateCall(context, respond).update_state([=](auth::AuthState& state) -> auth::AuthOutcome {
     if (!rules.has_builtin_roles && state.auth_enabled && request.name() == auth::root_name &&
         request.role() == auth::root_name) {
-      return invalid_management();
+      return std::unexpected(invalid_management());
     }
     if (!state.users.contains(request.name())) {
-      return user_not_found();
+      return std::unexpected(user_not_found());
     }
-    const bool had_role = state.users[request.name()].roles.erase(request.role()) > 0;
-    return had_role ? auth::AuthResult() : precondition_error("role is not granted to the user");
+    if (state.users[request.name()].roles.erase(request.role()) == 0) {
+      return std::unexpected(precondition_error("role is not granted to the user"));
+    }
+    return {};
   });
 }
 
@@ -402,7 +417,7 @@ void handle_role_add(ServiceContext& context,
                      const AuthResponder& respond) {
   const auth::AccessRules rules = rules_of(context);
   UpdateCall(context, respond).update_state([=](auth::AuthState& state) {
-    return add_role(state, request.name(), rules);
+    return try_add_role(state, request.name(), rules);
   });
 }
 
@@ -412,14 +427,14 @@ void handle_role_get(ServiceContext& context,
   const auto fill =
       [role = request.role(), client = context.auth_context(), rules = rules_of(context)](
           const auth::ActiveAuthState& active,
-          pb::AuthRoleGetResponse& response) -> auth::AuthResult {
+          pb::AuthRoleGetResponse& response) -> auth::AuthOutcome {
     const auto user = active.state.users.find(client->user());
     const bool is_own = user != active.state.users.end() && user->second.roles.contains(role);
-    if (auto denial = authorize_lookup(*client, active, is_own)) {
-      return denial;
+    if (auto allowed = require_lookup_access(*client, active, is_own); !allowed) {
+      return allowed;
     }
     if (!role_exists(active.state, role, rules)) {
-      return role_not_found();
+      return std::unexpected(role_not_found());
     }
     if (role == auth::root_name) {
       pb::Permission& all_keys = *response.add_perm();
@@ -429,7 +444,7 @@ void handle_role_get(ServiceContext& context,
     for (const auth::KeyGrant& grant : auth::find_role(active.state, role)->grants) {
       write_permission(*response.add_perm(), grant);
     }
-    return std::nullopt;
+    return {};
   };
   AuthCall(context, respond).read_state(fill);
 }
@@ -441,7 +456,7 @@ void handle_role_list(ServiceContext& context,
     for (const auto& role : active.state.roles) {
       response.add_roles(role.first);
     }
-    return auth::AuthResult();
+    return auth::AuthOutcome();
   });
 }
 
@@ -449,12 +464,15 @@ void handle_role_delete(ServiceContext& context,
                         const pb::AuthRoleRequest& request,
                         const AuthResponder& respond) {
   const auth::AccessRules rules = rules_of(context);
-  UpdateCall(context, respond).update_state([=](auth::AuthState& state) -> auth::AuthResult {
+  UpdateCall(context, respond).update_state([=](auth::AuthState& state) -> auth::AuthOutcome {
     const std::string& name = request.role();
     if (state.auth_enabled && name == auth::root_name) {
-      return invalid_management();
+      return std::unexpected(invalid_management());
     }
-    return role_exists(state, name, rules) ? auth::remove_role(state, name) : role_not_found();
+    if (!role_exists(state, name, rules)) {
+      return std::unexpected(role_not_found());
+    }
+    return auth::try_remove_role(state, name);
   });
 }
 
@@ -475,7 +493,7 @@ void handle_role_grant_permission(ServiceContext& context,
                              .write = request.perm().permtype() != pb::Permission::READ};
   const auth::AccessRules rules = rules_of(context);
   UpdateCall(context, respond).update_state([=](auth::AuthState& state) {
-    return set_grant(state, request.name(), grant, rules);
+    return try_set_grant(state, request.name(), grant, rules);
   });
 }
 
@@ -487,7 +505,7 @@ void handle_role_revoke_permission(ServiceContext& context,
       auth::etcd_permission_range(request.key(), request.range_end()).value_or(no_keys);
   const auth::AccessRules rules = rules_of(context);
   UpdateCall(context, respond).update_state([=](auth::AuthState& state) {
-    return set_grant(state, request.role(), {.range = range}, rules);
+    return try_set_grant(state, request.role(), {.range = range}, rules);
   });
 }
 

@@ -186,9 +186,9 @@ void handle_member_list(ServiceContext& context,
   auth::Authorizer& authorizer = context.authorizer();
   authorizer.state_sync().refresh(
       authorizer.now() + context.request_timeout(),
-      [self = context.shared_from_this(), respond](const auth::AuthResult& failure) {
-        if (failure) {
-          respond(std::unexpected(to_grpc_status(*failure)));
+      [self = context.shared_from_this(), respond](const auth::AuthOutcome& refreshed) {
+        if (!refreshed) {
+          respond(std::unexpected(to_grpc_status(refreshed.error())));
         } else {
           send_member_list(*self, /*committed_only=*/true, respond);
         }

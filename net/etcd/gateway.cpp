@@ -213,11 +213,11 @@ void authenticate_call(const std::shared_ptr<ServiceContext>& context,
                        const std::shared_ptr<auth::AuthContext>& auth_context,
                        const http::Admission& admission) {
   auth_context->authenticate(
-      [context, method, auth_context, admission](const auth::AuthResult& error) {
-        if (!error || method->survives(*error)) {
+      [context, method, auth_context, admission](const auth::AuthOutcome& allowed) {
+        if (allowed || method->survives(allowed.error())) {
           return admission.accept(auth_context);
         }
-        const grpc::Status denial = denial_status(*auth_context, *error);
+        const grpc::Status denial = denial_status(*auth_context, allowed.error());
         grpc::CallRecorder(context->counters_of(*method)).finish(denial.code);
         admission.reject(denial_response(*method, denial));
       });

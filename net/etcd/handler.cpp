@@ -124,8 +124,8 @@ void Handler::start(bool requires_leader) {
 void Handler::await_election() {
   auth::Authorizer& authorizer = context_->authorizer();
   authorizer.state_sync().refresh(authorizer.now() + context_->options().election_timeout,
-                                  if_alive([this](const auth::AuthResult& failure) {
-                                    if (failure) {
+                                  if_alive([this](const auth::AuthOutcome& refreshed) {
+                                    if (!refreshed) {
                                       abort(no_leader_error());
                                     } else {
                                       authenticate();
@@ -137,11 +137,12 @@ void Handler::authenticate() {
   if (was_authenticated_) {
     // Access may have been revoked while the transport was reading the request.
     auth::AuthContext& client = *context_->auth_context();
-    const auth::AuthResult error = client.authorize_route();
-    return error ? deny(client.audit_denial(*error)) : on_authenticated();
+    const auth::AuthOutcome allowed = client.require_route_access();
+    return allowed ? on_authenticated() : deny(client.audit_denial(allowed.error()));
   }
-  context_->auth_context()->authenticate(if_alive(
-      [this](const auth::AuthResult& error) { error ? deny(*error) : on_authenticated(); }));
+  context_->auth_context()->authenticate(if_alive([this](const auth::AuthOutcome& allowed) {
+    allowed ? on_authenticated() : deny(allowed.error());
+  }));
 }
 
 void Handler::on_authenticated() {

@@ -202,9 +202,9 @@ void handle_alarm(ServiceContext& context,
   const auto change = activates ? raise_alarm : disarm_alarm;
   const auto admin = context.auth_context()->requiring(auth::RequiredPermission::admin);
   admin->authenticate(
-      [self = context.for_client(admin), change, alarm, respond](const auth::AuthResult& error) {
-        if (error) {
-          respond(std::unexpected(to_grpc_status(*error)));
+      [self = context.for_client(admin), change, alarm, respond](const auth::AuthOutcome& allowed) {
+        if (!allowed) {
+          respond(std::unexpected(to_grpc_status(allowed.error())));
         } else {
           change(*self, alarm, respond);
         }

@@ -175,8 +175,8 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
     }
     if (is_half_closed() && watches_->empty() && requests_.empty()) {
       // A client without access must not keep a stream on which nothing more can happen.
-      if (const auth::AuthResult denial = client().authorize_route()) {
-        finish(denial_status(client(), *denial));
+      if (const auth::AuthOutcome allowed = client().require_route_access(); !allowed) {
+        finish(denial_status(client(), allowed.error()));
         return false;
       }
     }
@@ -221,7 +221,7 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
     for (const QueuedRequest& request : requests_) {
       // Otherwise a client could cause a compaction with a watch that is then denied.
       if (request.kind == pb::WatchRequest::kCreateRequest && request.validity &&
-          !client().authorize_watch(request.options.range)) {
+          client().require_watch_access(request.options.range)) {
         ++*held;
         context().ask_fault(NewWatch{request.options.range, request.options.start_revision},
                             if_alive([this, held, count](Verdict /*verdict*/) {
@@ -247,9 +247,8 @@ class WatchHandler final : public StreamHandler<pb::WatchRequest, pb::WatchRespo
     auto execute = if_alive(
         [this, count](const replica::ClientResponse& state) { execute_requests(count, state); });
     // A client without access neither learns the revision nor causes work in the replica.
-    const auth::AuthResult denial = client().authorize_route();
-    if (denial) {
-      context().authorizer().post_error(*denial, std::move(execute));
+    if (const auth::AuthOutcome allowed = client().require_route_access(); !allowed) {
+      context().authorizer().post_error(allowed.error(), std::move(execute));
     } else {
       context().watch_feed()->read_revisions(oldest_start, std::move(execute));
     }

@@ -91,21 +91,22 @@ void respond_json(const AuthCall& call, const json::object& body) {
 // With open_until_auth_enable, the edit is rejected until then. Otherwise any client of the open
 // store could leave a token or an admin permission that etcdctl does not show and that outlasts
 // AuthEnable.
-auth::AuthEdit with_auto_enable(const AuthCall& call, auth::AuthEdit edit) {
+auth::StateEdit with_auto_enable(const AuthCall& call, auth::StateEdit edit) {
   const bool may_enable = !call.op.context->authorizer().service().rules().open_until_auth_enable;
-  return [may_enable, edit = std::move(edit)](auth::AuthState& state) -> auth::AuthResult {
+  return [may_enable, edit = std::move(edit)](auth::AuthState& state) -> auth::AuthOutcome {
     if (!may_enable && !state.auth_enabled) {
-      return kv::Error{kv::ErrorCode::conflict,
-                       "this node has etcd's access rules, and authentication is disabled; run "
-                       "`etcdctl user add root` and `etcdctl auth enable` first"};
+      return std::unexpected(
+          kv::Error{kv::ErrorCode::conflict,
+                    "this node has etcd's access rules, and authentication is disabled; run "
+                    "`etcdctl user add root` and `etcdctl auth enable` first"});
     }
-    auth::AuthResult error = edit(state);
+    auth::AuthOutcome edited = edit(state);
     state.auth_enabled = state.auth_enabled || auth::has_administrator(state);
-    return error;
+    return edited;
   };
 }
 
-void apply_edit(const AuthCall& call, auth::AuthEdit edit) {
+void apply_edit(const AuthCall& call, auth::StateEdit edit) {
   auth::update_auth_state(
       call.op, with_auto_enable(call, std::move(edit)), [call] { call.respond({}); });
 }
@@ -180,17 +181,17 @@ auth::TokenCallback respond_with_token(const AuthCall& call) {
 
 // Creates the user with `roles`, or returns `conflict` if the user exists with other roles. A token
 // has its user's permissions, so the client must not be led to believe that it has `roles`.
-auth::AuthResult ensure_user(auth::AuthState& state,
-                             const std::string& name,
-                             const auth::RoleNames& roles) {
+auth::AuthOutcome find_or_create_user(auth::AuthState& state,
+                                      const std::string& name,
+                                      const auth::RoleNames& roles) {
   const auto found = state.users.find(name);
   if (found != state.users.end() && found->second.roles != roles) {
-    return kv::Error{kv::ErrorCode::conflict,
-                     name +
-                         " already exists with different roles; omit the roles to create a token "
-                         "with the user's current roles"};
+    return std::unexpected(
+        kv::Error{kv::ErrorCode::conflict,
+                  name + " already exists with different roles; omit the roles to create a token "
+                         "with the user's current roles"});
   }
-  return auth::set_user(state, name, roles);
+  return auth::try_set_user(state, name, roles);
 }
 
 // Removes a possible token secret from `path`, because users easily pass a whole "ID.SECRET" in
@@ -263,7 +264,7 @@ void handle_logout(const AuthCall& call) {
         "no token to revoke; send the token in the Authorization header to log out"));
   }
   apply_edit(call, [id = auth_context.identity().token_id()](auth::AuthState& state) {
-    return auth::revoke_token(state, id);
+    return auth::try_revoke_token(state, id);
   });
 }
 
@@ -281,8 +282,9 @@ void handle_set_user(const AuthCall& call) {
   }
   const auto update_user = [call, roles](const std::string& hash) {
     apply_edit(call, [name = call.name, roles, hash](auth::AuthState& state) {
-      const auth::AuthResult error = roles ? auth::set_user(state, name, *roles) : std::nullopt;
-      return error || hash.empty() ? error : auth::set_password(state, name, hash);
+      const auth::AuthOutcome updated =
+          roles ? auth::try_set_user(state, name, *roles) : auth::AuthOutcome();
+      return updated && !hash.empty() ? auth::try_set_password(state, name, hash) : updated;
     });
   };
   if (password) {
@@ -293,8 +295,9 @@ void handle_set_user(const AuthCall& call) {
 }
 
 void handle_remove_user(const AuthCall& call) {
-  apply_edit(call,
-             [name = call.name](auth::AuthState& state) { return auth::remove_user(state, name); });
+  apply_edit(call, [name = call.name](auth::AuthState& state) {
+    return auth::try_remove_user(state, name);
+  });
 }
 
 void handle_list_roles(const AuthCall& call) {
@@ -326,13 +329,14 @@ void handle_set_role(const AuthCall& call) {
         call, R"({"read":["a/"],"write":["b/"],"permissions":["observe","chaos","admin"]})");
   }
   apply_edit(call, [name = call.name, permissions](auth::AuthState& state) {
-    return auth::set_role(state, name, permissions);
+    return auth::try_set_role(state, name, permissions);
   });
 }
 
 void handle_remove_role(const AuthCall& call) {
-  apply_edit(call,
-             [name = call.name](auth::AuthState& state) { return auth::remove_role(state, name); });
+  apply_edit(call, [name = call.name](auth::AuthState& state) {
+    return auth::try_remove_role(state, name);
+  });
 }
 
 void handle_list_tokens(const AuthCall& call) {
@@ -354,14 +358,14 @@ void handle_create_token(const AuthCall& call) {
     token.expires_at = call.op.context->authorizer().wall_now() + lifetime;
   }
   const auto prepare = [user, roles](auth::AuthState& state) {
-    return roles ? ensure_user(state, *user, *roles) : std::nullopt;
+    return roles ? find_or_create_user(state, *user, *roles) : auth::AuthOutcome();
   };
   auth::issue_token(call.op, token, with_auto_enable(call, prepare), respond_with_token(call));
 }
 
 void handle_revoke_token(const AuthCall& call) {
   apply_edit(call, [id = call.name.substr(0, call.name.find('.'))](auth::AuthState& state) {
-    return auth::revoke_token(state, id);
+    return auth::try_revoke_token(state, id);
   });
 }
 

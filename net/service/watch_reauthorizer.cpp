@@ -53,14 +53,14 @@ WatchReauthorizer::Step WatchReauthorizer::check(Watches& watches, Watches::iter
   if (watch == watches.end() || watch->second.state == WatchCursor::State::failed) {
     return {.has_worked = true};
   }
-  std::optional<kv::Error> denial = context_.authorize_watch(watch->second.options.range);
-  if (!denial) {
+  auth::AuthOutcome allowed = context_.require_watch_access(watch->second.options.range);
+  if (allowed) {
     return {.has_worked = true};
   }
   if (!next_id_ && std::next(watch) != watches.end()) {
     next_id_ = std::next(watch)->first;  // The token has expired for all.
   }
-  return {.has_worked = true, .denied = &watch->second, .denial = std::move(denial)};
+  return {.has_worked = true, .denied = &watch->second, .denial = std::move(allowed.error())};
 }
 
 }  // namespace graftd::service

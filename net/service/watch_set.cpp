@@ -141,8 +141,8 @@ std::expected<void, kv::Error> WatchSet::try_insert(std::int64_t id,
   if (auto fits = validate_size(bytes); !fits) {
     return fits;
   }
-  if (auth::AuthResult denial = auth_context_->authorize_watch(range)) {
-    return std::unexpected(*std::move(denial));
+  if (auth::AuthOutcome allowed = auth_context_->require_watch_access(range); !allowed) {
+    return allowed;
   }
   const bool is_new = !count_charge;
   const Revision following = state.revisions.current.next();
@@ -338,8 +338,8 @@ std::optional<WatchOutput> WatchSet::next(std::optional<EventEncoder> encoder) {
   }
   stalled_since_.reset();
   WatchCursor& watch = watches_.at(output->id);
-  if (std::optional<kv::Error> denial = auth_context_->authorize_watch(watch.options.range)) {
-    fail(watch, *std::move(denial));
+  if (auto allowed = auth_context_->require_watch_access(watch.options.range); !allowed) {
+    fail(watch, std::move(allowed.error()));
     return next(encoder);
   }
   if (watch.options.progress_interval != Duration{}) {

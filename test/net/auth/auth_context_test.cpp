@@ -69,13 +69,13 @@ struct AuthFixture : AuthNode {
     run_pending();
   }
 
-  // Authenticates a client, stores the outcome in `auth_error`, and returns the context.
+  // Authenticates a client, stores the outcome in `auth_outcome`, and returns the context.
   std::shared_ptr<AuthContext> authenticate(const Credentials& credentials,
                                             RequiredPermission required) {
     auto context = std::make_shared<AuthContext>(authorizer, credentials, required, "a test");
     bool finished = false;
-    context->authenticate([&](const AuthResult& result) {
-      auth_error = result;
+    context->authenticate([&](const AuthOutcome& result) {
+      auth_outcome = result;
       finished = true;
     });
     run_until([&] { return finished; });
@@ -87,15 +87,15 @@ struct AuthFixture : AuthNode {
                       kv::Request request,
                       RequiredPermission required = RequiredPermission::keys) {
     const auto context = authenticate(credentials, required);
-    std::optional<kv::Response> response = auth_error;
-    if (!response) {
-      context->authorize_and_send(
-          std::move(request),
-          far_deadline,
-          {},
-          [&](const replica::ClientResponse& client_response) { response = client_response.body; });
-      run_until([&] { return response.has_value(); });
+    if (!auth_outcome) {
+      return auth_outcome.error();
     }
+    std::optional<kv::Response> response;
+    context->authorize_and_send(
+        std::move(request), far_deadline, {}, [&](const replica::ClientResponse& client_response) {
+          response = client_response.body;
+        });
+    run_until([&] { return response.has_value(); });
     return *response;
   }
 
@@ -116,7 +116,7 @@ struct AuthFixture : AuthNode {
   // Opens a stream with the token "1.secret". `is_stream_ended` becomes true when it is revoked.
   std::shared_ptr<AuthContext> open_stream() {
     auto stream = authenticate(with_token("1.secret"), RequiredPermission::keys);
-    REQUIRE_FALSE(auth_error);
+    REQUIRE(auth_outcome);
     stream->on_access_revoked([this](const kv::Error&) { is_stream_ended = true; });
     return stream;
   }
@@ -127,14 +127,14 @@ struct AuthFixture : AuthNode {
     run_pending();
   }
 
-  void edit_as_admin(const AuthEdit& edit) {
+  void edit_as_admin(const StateEdit& edit) {
     update_auth_state(admin_operation(), edit, [] {});
     run_pending();
   }
 
   bool is_stream_ended = false;
   const Instant far_deadline = replica::after_start(10'000h).mono;
-  AuthResult auth_error;
+  AuthOutcome auth_outcome;
 };
 
 }  // namespace
@@ -299,7 +299,7 @@ TEST_CASE_FIXTURE(AuthFixture, "only a client certificate creates the first user
         {authenticate(credentials, RequiredPermission::admin),
          far_deadline,
          [](const kv::Response&) {}},
-        [](AuthState& state) { return set_user(state, "first", {"admin"}); },
+        [](AuthState& state) { return try_set_user(state, "first", {"admin"}); },
         [&] { is_created = true; });
     run_pending();
     return is_created;
@@ -344,7 +344,7 @@ TEST_CASE_FIXTURE(AuthFixture,
       {},
       [&](const replica::ClientResponse& client_response) { response = client_response.body; });
   const auto narrow = [](AuthState& state) {
-    return set_role(state, "shop", {{{kv::single_key_range("x"), true}}});
+    return try_set_role(state, "shop", {{{kv::single_key_range("x"), true}}});
   };
   update_auth_state(admin_operation(), narrow, [] {});
   submit(with_certificate("ann"), txn_with(kv::PutOp{"config/a", "1"}));
@@ -355,7 +355,7 @@ TEST_CASE_FIXTURE(AuthFixture, "concurrent updates of the auth state are all app
   const AuthOperation operation = admin_operation();
   for (const char* name : {"a", "b", "c"}) {
     update_auth_state(
-        operation, [name](AuthState& state) { return set_user(state, name, {}); }, [] {});
+        operation, [name](AuthState& state) { return try_set_user(state, name, {}); }, [] {});
   }
   run_pending();
   CHECK(authorizer.current_state().state.users.size() == sample_auth_state().users.size() + 3);
@@ -379,11 +379,11 @@ TEST_CASE_FIXTURE(AuthFixture, "a revoked token makes guards stale, and a new on
   const auto is_last_change_harmless = [&] {
     return std::get<kv::SetAuthRequest>(requests.back()).record.harmless_changes != 0;
   };
-  edit_as_admin([](AuthState& state) { return add_token(state, "2", {"till", "hash"}); });
+  edit_as_admin([](AuthState& state) { return try_add_token(state, "2", {"till", "hash"}); });
   CHECK(is_last_change_harmless());
-  edit_as_admin([](AuthState& state) { return revoke_token(state, "2"); });
+  edit_as_admin([](AuthState& state) { return try_revoke_token(state, "2"); });
   CHECK_FALSE(is_last_change_harmless());
-  edit_as_admin([](AuthState& state) { return set_user(state, "till", {}); });
+  edit_as_admin([](AuthState& state) { return try_set_user(state, "till", {}); });
   CHECK_FALSE(is_last_change_harmless());
 }
 
@@ -400,19 +400,19 @@ TEST_CASE_FIXTURE(AuthFixture, "a stream outlives the expiry of its login, but n
   commit_login_token();
   const auto stream = open_stream();
   advance(2 * expired_login_retention);
-  edit_as_admin([](AuthState& state) { return set_user(state, "other", {}); });
+  edit_as_admin([](AuthState& state) { return try_set_user(state, "other", {}); });
   CHECK(has_error(submit(with_token("1.secret"), kv::GetRequest{"shop/a"}),
                   kv::ErrorCode::unauthenticated));
   CHECK_FALSE(is_stream_ended);
-  CHECK_FALSE(stream->authorize_route());
+  CHECK(stream->require_route_access());
   SUBCASE("the token is revoked") {
-    edit_as_admin([](AuthState& state) { return revoke_token(state, "1"); });
+    edit_as_admin([](AuthState& state) { return try_revoke_token(state, "1"); });
   }
   SUBCASE("the password is changed") {
-    edit_as_admin([](AuthState& state) { return set_password(state, "till", "other"); });
+    edit_as_admin([](AuthState& state) { return try_set_password(state, "till", "other"); });
   }
   SUBCASE("the user is removed") {
-    edit_as_admin([](AuthState& state) { return remove_user(state, "till"); });
+    edit_as_admin([](AuthState& state) { return try_remove_user(state, "till"); });
   }
   CHECK(is_stream_ended);
 }
@@ -420,7 +420,7 @@ TEST_CASE_FIXTURE(AuthFixture, "a stream outlives the expiry of its login, but n
 TEST_CASE_FIXTURE(AuthFixture, "an expired login that no stream uses is pruned") {
   commit_login_token();
   advance(2 * expired_login_retention);
-  edit_as_admin([](AuthState& state) { return set_user(state, "other", {}); });
+  edit_as_admin([](AuthState& state) { return try_set_user(state, "other", {}); });
   CHECK(authorizer.current_state().state.tokens.empty());
 }
 
@@ -489,7 +489,7 @@ TEST_CASE_FIXTURE(AuthFixture, "a recovering node's own users authorize only its
   auth_service.update_state(AuthSource::own_log, {Revision{1}, encode_auth_state(logged)});
   requests.clear();
   const auto observer = authenticate(with_certificate("gone"), RequiredPermission::observe);
-  CHECK_FALSE(auth_error);
+  CHECK(auth_outcome);
   CHECK(requests.empty());
   kv::Response response;
   observer->authorize_and_send(
@@ -522,12 +522,12 @@ TEST_CASE_FIXTURE(AuthFixture, "unknown tokens share a read and do not lock out 
   junk.remote_address = "h:1";
   for (std::size_t n = 0; n < StateSync::waiting_refreshes_max + 10; ++n) {
     std::make_shared<AuthContext>(authorizer, junk, RequiredPermission::keys, "a test")
-        ->authenticate([](const AuthResult&) {});
+        ->authenticate([](const AuthOutcome&) {});
   }
   Credentials valid = with_token("2.secret");
   valid.remote_address = "h:2";
   authenticate(valid, RequiredPermission::keys);
-  CHECK_FALSE(auth_error);
+  CHECK(auth_outcome);
   CHECK(requests.size() == requests_before + 2);
 }
 

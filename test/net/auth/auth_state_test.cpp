@@ -63,10 +63,10 @@ TEST_CASE("a range is writable exactly when each of its keys is") {
 
 TEST_CASE("a removed role or user leaves nothing that a new one with its name could inherit") {
   AuthState state = shop_auth_state();
-  CHECK(!remove_role(state, "shop"));
+  CHECK(try_remove_role(state, "shop"));
   CHECK(state.users["till"].roles.empty());
-  CHECK(!remove_user(state, "till"));
-  CHECK(!set_password(state, "ann", "another"));
+  CHECK(try_remove_user(state, "till"));
+  CHECK(try_set_password(state, "ann", "another"));
   CHECK(state.tokens.empty());
   const std::string description = describe_changes(shop_auth_state(), state);
   CHECK(description.find("removed token 1 for user till") != std::string::npos);
@@ -75,20 +75,21 @@ TEST_CASE("a removed role or user leaves nothing that a new one with its name co
 
 TEST_CASE("a change that would lock out the administrators is rejected") {
   AuthState state = shop_auth_state();
-  CHECK(!remove_user(state, "ann"));
-  CHECK(check_lockout(shop_auth_state(), state, "ann"));
-  CHECK(remove_role(state, "admin"));
-  CHECK(set_role(state, "admin", {}));
+  CHECK(try_remove_user(state, "ann"));
+  CHECK_FALSE(require_no_lockout(shop_auth_state(), state, "ann"));
+  CHECK_FALSE(try_remove_role(state, "admin"));
+  CHECK_FALSE(try_set_role(state, "admin", {}));
   const AuthState first{.auth_enabled = true, .users = {{"bob", {{"admin"}}}}};
-  CHECK(check_lockout({}, first, "ann"));
-  CHECK(!check_lockout({}, first, "bob"));
+  CHECK_FALSE(require_no_lockout({}, first, "ann"));
+  CHECK(require_no_lockout({}, first, "bob"));
 }
 
 TEST_CASE("a login beyond the limit evicts the oldest login token") {
   AuthState state = shop_auth_state();
   for (std::size_t n = 0; n < login_tokens_max; ++n) {
     CHECK(state.tokens.contains("2"));
-    CHECK(!add_token(state, "n" + std::to_string(n), {"ann", "", WallInstant(Duration(9)), true}));
+    CHECK(
+        try_add_token(state, "n" + std::to_string(n), {"ann", "", WallInstant(Duration(9)), true}));
   }
   CHECK(!state.tokens.contains("2"));
   CHECK(state.tokens.size() == login_tokens_max + 1);

@@ -56,7 +56,7 @@ class AuthNode {
   std::shared_ptr<auth::AuthContext> anonymous_client() {
     auto client = std::make_shared<auth::AuthContext>(
         authorizer, auth::Credentials{}, auth::RequiredPermission::keys, "a test");
-    client->authenticate([](const auth::AuthResult&) {});
+    client->authenticate([](const auth::AuthOutcome&) {});
     return client;
   }
 
