@@ -92,11 +92,10 @@ class ClusterHistory final : public HistorySource {
         read_path(context_,
                   "/v1/kv/" + http::percent_encode(bytes_field(change, "key")),
                   fmt::format("revision={}", number_field(change, "revision") - 1));
-    const auto* response = std::get_if<http::Response>(&result);
-    if (response == nullptr || !is_success(*response)) {
+    if (!result || !is_success(*result)) {
       return std::nullopt;
     }
-    return response->body;
+    return result->body;
   }
 
   // A read at -since fails if that part of the history has been compacted.
@@ -106,9 +105,8 @@ class ClusterHistory final : public HistorySource {
     }
     const cli::CallResult result = fetch_changes(
         context_, {.limit = 1, .has_values = shows_values()}, read_parameters(options_.since));
-    const auto* response = std::get_if<http::Response>(&result);
-    if (response != nullptr && !is_success(*response)) {
-      report_error(context_, *response);
+    if (result && !is_success(*result)) {
+      report_error(context_, *result);
     }
   }
 
@@ -195,7 +193,7 @@ class History {
         request_.limit = std::min(request_.limit, options_.limit - count_);
       }
       const cli::CallResult result = fetch_changes(context_, request_, position);
-      const json::object page = parse_object(std::get_if<http::Response>(&result));
+      const json::object page = parse_object(result ? &*result : nullptr);
       if (page.empty()) {
         return report_failure(context_, result);
       }

@@ -38,7 +38,7 @@ std::multimap<HostPort, std::string> list_members(Context& context) {
       context.cluster.call("GET", "/v1/members", "level=local", "", cli::RequestKind::read);
   std::multimap<HostPort, std::string> members;
   for (const json::object& member :
-       objects_in(parse_object(std::get_if<http::Response>(&result)), "members")) {
+       objects_in(parse_object(result ? &*result : nullptr), "members")) {
     if (const auto address = parse_endpoint(bytes_field(member, "http_address"))) {
       members.emplace(*address, bytes_field(member, "id"));
     }

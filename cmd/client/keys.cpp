@@ -1,7 +1,6 @@
 #include "cmd/cli/parsing/usage_error.hpp"
 #include "cmd/cli/terminal/output.hpp"
 #include "cmd/client/subcommands.hpp"
-#include "core/base/overloaded.hpp"
 #include "core/text/ascii.hpp"
 #include "core/text/json_writer.hpp"
 #include "core/time/duration.hpp"
@@ -102,11 +101,10 @@ std::string_view operation_status(const http::Response& response) {
 
 // Returns the status that is reported to vizor for `result`; see OperationReporter::emit_return().
 std::string_view operation_status(const cli::CallResult& result) {
-  return std::visit(
-      Overloaded{[](const http::Response& response) { return operation_status(response); },
-                 [](const cli::Unavailable&) -> std::string_view { return "refused"; },
-                 [](const cli::OutcomeUnknown&) -> std::string_view { return "unknown"; }},
-      result);
+  if (result) {
+    return operation_status(*result);
+  }
+  return result.error().kind == cli::CallError::Kind::unavailable ? "refused" : "unknown";
 }
 
 http::Headers condition_headers(const Options& options) {
@@ -139,11 +137,10 @@ cli::CallResult with_report(Context& context,
   const std::uint64_t operation_id = context.reporter.emit_invoke(
       kind, key, kind == "put" ? std::optional<std::string_view>(value) : std::nullopt);
   cli::CallResult result = send();
-  const auto* response = std::get_if<http::Response>(&result);
   context.reporter.emit_return(operation_id,
                                operation_status(result),
-                               kind == "get" && response != nullptr && is_success(*response)
-                                   ? std::optional<std::string_view>(response->body)
+                               kind == "get" && result && is_success(*result)
+                                   ? std::optional<std::string_view>(result->body)
                                    : std::nullopt);
   return result;
 }
@@ -180,8 +177,8 @@ int delete_and_count(Context& context, const std::string& key) {
     return context.cluster.call("POST", "/v1/txn", "", txn, cli::RequestKind::idempotent_write);
   });
   boost::json::object fields;
-  if (const auto* response = std::get_if<http::Response>(&result)) {
-    if (const std::optional<std::int64_t> count = deleted_count(*response)) {
+  if (result) {
+    if (const std::optional<std::int64_t> count = deleted_count(*result)) {
       fields["deleted"] = *count;
     }
   }

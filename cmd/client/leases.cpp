@@ -55,8 +55,7 @@ std::string format_lease(const boost::json::value& body) {
 bool may_exist(Context& context, std::uint64_t lease) {
   const cli::CallResult result = context.cluster.call(
       "GET", fmt::format("/v1/leases/{}", lease), "", "", cli::RequestKind::read);
-  const auto* response = std::get_if<http::Response>(&result);
-  return response == nullptr || response->status != status_not_found;
+  return !result || result->status != status_not_found;
 }
 
 }  // namespace

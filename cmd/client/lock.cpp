@@ -25,6 +25,7 @@
 #include <map>
 #include <optional>
 #include <thread>
+#include <tuple>
 #include <unistd.h>
 
 namespace graftd::client {
@@ -144,16 +145,14 @@ class LockClient {
                                                    {{"If-None-Match", "*"}});
       std::optional<QueuePosition> position = fetch_position();
       if (position && position->fencing_token > 0) {
-        lease_expiry_ =
-            (std::holds_alternative<http::Response>(result) ? sent_at : started_at) + ttl_;
+        lease_expiry_ = (result ? sent_at : started_at) + ttl_;
         return position;
       }
-      const auto* response = std::get_if<http::Response>(&result);
-      if (response != nullptr && response->status / 100 == 4 && response->status != 412) {
-        throw RejectedError(cli::error_message(*response));
+      if (result && result->status / 100 == 4 && result->status != 412) {
+        throw RejectedError(cli::error_message(*result));
       }
       if (boottime_now() > deadline) {
-        fail_or_warn("cannot request the lock: " + failure_message(result));
+        fail_or_warn("cannot request the lock: " + (result ? "no quorum" : result.error().message));
       }
       std::this_thread::sleep_for(lock_retry_delay);
     }
@@ -169,14 +168,6 @@ class LockClient {
       context_.streams.err << "graftd client: " << message << "\ngraftd client: retrying\n"
                            << std::flush;
     }
-  }
-
-  static std::string failure_message(const cli::CallResult& result) {
-    if (const auto* unavailable = std::get_if<cli::Unavailable>(&result)) {
-      return unavailable->message;
-    }
-    const auto* unknown = std::get_if<cli::OutcomeUnknown>(&result);
-    return unknown != nullptr ? unknown->message : "no quorum";
   }
 
   // Returns "host:pid", the value of our key, which shows operators who holds the lock.
@@ -200,8 +191,8 @@ class LockClient {
           }
         });
     if (!listing) {
-      const auto* response = std::get_if<http::Response>(&listing.error());
-      if (response != nullptr && response->status == 414) {
+      const cli::CallResult& result = listing.error();
+      if (result && result->status == 414) {
         throw RejectedError(fmt::format(
             "a key under {}/ is too long to list; choose a lock name that no other keys begin with",
             name_));
@@ -259,11 +250,11 @@ class LockClient {
     request.headers.emplace_back("Accept", "application/x-ndjson");
     for (const HostPort& endpoint : context_.cluster.endpoints()) {
       bool is_deleted = false;
-      cli::make_node_client(endpoint, lock_connect_timeout)
-          .stream(request, std::chrono::seconds(1), [&](std::string_view chunk) {
-            is_deleted = chunk.contains("\"deleted\"");
-            return !is_deleted && pending_signal == 0 && boottime_now() < deadline;
-          });
+      std::ignore = cli::make_node_client(endpoint, lock_connect_timeout)
+                        .stream(request, std::chrono::seconds(1), [&](std::string_view chunk) {
+                          is_deleted = chunk.contains("\"deleted\"");
+                          return !is_deleted && pending_signal == 0 && boottime_now() < deadline;
+                        });
       if (is_deleted || pending_signal != 0 || boottime_now() >= deadline) {
         return;
       }
@@ -281,11 +272,10 @@ class LockClient {
                       "",
                       "",
                       cli::RequestKind::read);
-    const auto* response = std::get_if<http::Response>(&result);
-    is_lease_lost_ = response != nullptr && response->status == status_not_found;
-    if (response == nullptr || !is_success(*response)) {
-      const bool is_rejected = response != nullptr && response->status / 100 == 4;
-      renewal_error_ = is_rejected ? cli::error_message(*response) : "";
+    is_lease_lost_ = result && result->status == status_not_found;
+    if (!result || !is_success(*result)) {
+      const bool is_rejected = result && result->status / 100 == 4;
+      renewal_error_ = is_rejected ? cli::error_message(*result) : "";
       return false;
     }
     renewal_error_.clear();
@@ -343,7 +333,7 @@ class LockClient {
   // Revokes the lease, which deletes our key. If the request fails, the next contender has to wait
   // for the lease to expire.
   void release(const QueuePosition& position) {
-    cluster_.call(
+    std::ignore = cluster_.call(
         "DELETE", fmt::format("/v1/leases/{}", position.lease), "", "", cli::RequestKind::read);
   }
 

@@ -135,11 +135,10 @@ std::expected<void, int> authenticate_with_flags(Context& context) {
     return {};
   }
   const cli::CallResult result = request_login(context, flags.user, flags.password);
-  const auto* response = std::get_if<http::Response>(&result);
-  if (response != nullptr && is_success(*response)) {
+  if (result && is_success(*result)) {
     cli::set_process_credentials(
-        {.token = cli::field_text(boost::json::parse(response->body), "token")});
-  } else if (response == nullptr || response->status != status_authentication_disabled) {
+        {.token = cli::field_text(boost::json::parse(result->body), "token")});
+  } else if (!result || result->status != status_authentication_disabled) {
     return std::unexpected(report_failure(context, result));
   }
   return {};

@@ -46,8 +46,7 @@ std::string format_members(const boost::json::value& body) {
 // Returns the member list, or an empty array if the request fails.
 boost::json::array fetch_members(cli::ClusterClient& cluster) {
   const cli::CallResult result = cluster.call("GET", "/v1/members", "", "", cli::RequestKind::read);
-  const auto* response = std::get_if<http::Response>(&result);
-  return response == nullptr ? boost::json::array() : parse_members(*response);
+  return result ? parse_members(*result) : boost::json::array();
 }
 
 // Fails if `members` is not empty and none has the ID `id`. The error names the member whose
@@ -75,8 +74,7 @@ std::expected<void, std::string> require_member(const std::string& id,
 // Reports the result of a change to the member `id`. After a rejection it checks whether the member
 // exists, because the node's error does not always say so.
 int report_member_change(Context& context, const std::string& id, cli::CallResult result) {
-  const auto* response = std::get_if<http::Response>(&result);
-  if (response != nullptr && !is_success(*response)) {
+  if (result && !is_success(*result)) {
     if (const auto known = require_member(id, fetch_members(context.cluster)); !known) {
       context.streams.err << "graftd client: " << known.error() << "\n";
       return exit_failure;

@@ -18,7 +18,6 @@
 #include <iostream>
 #include <optional>
 #include <utility>
-#include <variant>
 
 // The subcommands that work on several keys: ls, get -prefix, del -prefix, txn and compact.
 
@@ -146,12 +145,11 @@ KeyListing for_each_key(cli::ClusterClient& cluster,
                         const std::function<void(const json::object&)>& on_key) {
   for (std::string after;;) {
     cli::CallResult result = read_page(cluster, query, after);
-    const auto* response = std::get_if<http::Response>(&result);
-    if (response == nullptr || !is_success(*response)) {
+    if (!result || !is_success(*result)) {
       return std::unexpected(std::move(result));
     }
     boost::system::error_code ec;
-    const json::value page = json::parse(response->body, ec);
+    const json::value page = json::parse(result->body, ec);
     const json::object* body = page.if_object();
     const json::value* keys = body != nullptr ? body->if_contains("keys") : nullptr;
     const json::value* more = body != nullptr ? body->if_contains("more") : nullptr;
@@ -166,7 +164,7 @@ KeyListing for_each_key(cli::ClusterClient& cluster,
       }
     }
     if (!query.at.revision) {
-      query.at.revision = {numeric_header(*response, "x-graftd-revision").value_or(0)};
+      query.at.revision = {numeric_header(*result, "x-graftd-revision").value_or(0)};
     }
     if (*more != json::value(true)) {
       return *query.at.revision;

@@ -1,7 +1,6 @@
 #include "cmd/client/responses.hpp"
 
 #include "cmd/cli/parsing/usage_error.hpp"
-#include "core/base/overloaded.hpp"
 #include "core/text/number.hpp"
 
 #include <boost/json.hpp>
@@ -25,23 +24,21 @@ std::optional<std::uint64_t> numeric_header(const http::Response& response, std:
 }
 
 std::optional<http::Response> response_or_report(Context& context, cli::CallResult result) {
-  return std::visit(
-      Overloaded{[](http::Response& response) { return std::optional(std::move(response)); },
-                 [&](const cli::Unavailable& unavailable) {
-                   context.streams.err << "graftd client: "
-                                       << (context.cluster.has_node_responded() ? "request failed: "
-                                                                                : "no response: ")
-                                       << unavailable.message << "\n";
-                   return std::optional<http::Response>();
-                 },
-                 [&](const cli::OutcomeUnknown& unknown) {
-                   context.streams.err
-                       << "graftd client: outcome unknown: " << unknown.message
-                       << "\nThe write may have been applied, or may still be. Read "
-                          "the key before you retry.\n";
-                   return std::optional<http::Response>();
-                 }},
-      result);
+  if (result) {
+    return *std::move(result);
+  }
+  const cli::CallError& error = result.error();
+  if (error.kind == cli::CallError::Kind::outcome_unknown) {
+    context.streams.err << "graftd client: outcome unknown: " << error.message
+                        << "\nThe write may have been applied, or may still be. Read the key "
+                           "before you retry.\n";
+  } else {
+    context.streams.err << "graftd client: "
+                        << (context.cluster.has_node_responded() ? "request failed: "
+                                                                 : "no response: ")
+                        << error.message << "\n";
+  }
+  return std::nullopt;
 }
 
 int report_error(Context& context, const http::Response& response) {

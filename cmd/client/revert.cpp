@@ -136,7 +136,7 @@ class Revert {
   Revision find_revision(WallInstant time) {
     const cli::CallResult result =
         !authenticate_with_flags(context_)
-            ? cli::Unavailable{"the login has failed"}
+            ? std::unexpected(cli::CallError{.message = "the login has failed"})
             : context_.cluster.call("GET",
                                     "/v1/kv",
                                     fmt::format("prefix={}&limit=1&keys{}",
@@ -144,15 +144,14 @@ class Revert {
                                                 read_parameters({.time = time})),
                                     "",
                                     cli::RequestKind::read);
-    const auto* response = std::get_if<http::Response>(&result);
-    if (response == nullptr) {
-      throw etcdclient::Unavailable(std::get<cli::Unavailable>(result).message +
+    if (!result) {
+      throw etcdclient::Unavailable(result.error().message +
                                     "\nIf the cluster is an etcd, which records no times, give a "
                                     "revision or add -from ARCHIVE.");
     }
-    const auto revision = numeric_header(*response, "x-graftd-revision");
-    if (!is_success(*response) || !revision) {
-      throw std::runtime_error(cli::error_message(*response));
+    const auto revision = numeric_header(*result, "x-graftd-revision");
+    if (!is_success(*result) || !revision) {
+      throw std::runtime_error(cli::error_message(*result));
     }
     return {*revision};
   }

@@ -106,8 +106,8 @@ int save_snapshot(Context& context, const std::string& path) {
   for (std::vector<HostPort> remaining = context.cluster.endpoints(); !remaining.empty();) {
     Source source;
     const cli::CallResult read = find_source(context.options, remaining, source);
-    if (const auto* unavailable = std::get_if<cli::Unavailable>(&read)) {
-      errors += "\n  " + unavailable->message;
+    if (!read) {
+      errors += "\n  " + read.error().message;
       if (!context.options.local) {
         errors +=
             "\nNo member confirmed that it has the latest writes. To save a member's data as it "
@@ -115,7 +115,7 @@ int save_snapshot(Context& context, const std::string& path) {
       }
       break;
     }
-    const auto& response = std::get<http::Response>(read);
+    const http::Response& response = *read;
     const auto saved = is_success(response) || response.status == status_not_found
                            ? download(source.endpoint, source.connection.value(), path)
                            : std::unexpected(cli::describe_failure(source.endpoint, response));

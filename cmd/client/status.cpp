@@ -48,7 +48,7 @@ EndpointStatus parse_status(const HostPort& endpoint, const cli::HttpResult& res
   EndpointStatus node{.address = endpoint, .endpoint = to_string(endpoint)};
   if (!result.has_value() || !http::is_from_node(*result) || !is_success(*result)) {
     node.error = cli::describe_failure(endpoint, result);
-    if (result.has_error()) {
+    if (!result) {
       node.is_left_out = result.error().is_withheld;
       node.has_expired_certificate =
           result.error().certificate_problem == tls::CertificateProblem::remote_expired;

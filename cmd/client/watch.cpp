@@ -125,12 +125,10 @@ class Watcher {
                                             read_parameters(since));
       cli::CallResult result =
           context_.cluster.call("GET", "/v1/kv", query, "", cli::RequestKind::read);
-      const auto* response = std::get_if<http::Response>(&result);
-      if (response == nullptr || !is_success(*response)) {
+      if (!result || !is_success(*result)) {
         return std::unexpected(std::move(result));
       }
-      next_revision_ =
-          std::to_string(numeric_header(*response, "x-graftd-revision").value_or(0) + 1);
+      next_revision_ = std::to_string(numeric_header(*result, "x-graftd-revision").value_or(0) + 1);
     }
     return {};
   }

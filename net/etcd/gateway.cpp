@@ -270,8 +270,9 @@ void handle_gateway_request(const std::shared_ptr<ServiceContext>& context,
   if (request.method != "POST") {
     return respond(json_error_response({grpc::StatusCode::unimplemented, "Method Not Allowed"}));
   }
-  if (const auto error = http::find_unsupported_condition(request, http::Conditions::none)) {
-    return respond(json_error_response({grpc::StatusCode::invalid_argument, "graftd: " + *error}));
+  if (const auto valid = http::validate_conditions(request, http::Conditions::none); !valid) {
+    return respond(
+        json_error_response({grpc::StatusCode::invalid_argument, "graftd: " + valid.error()}));
   }
   call_method(*method, context, request, respond);
 }

@@ -423,9 +423,9 @@ http::Conditions conditions_of(const Route& route) {
 }
 
 std::expected<Call, http::Response> parse_call(const Route& route, const RouteRequest& input) {
-  if (const auto error =
-          http::find_unsupported_condition(input.http_request, conditions_of(route))) {
-    return reject(*error);
+  if (const auto valid = http::validate_conditions(input.http_request, conditions_of(route));
+      !valid) {
+    return reject(valid.error());
   }
   if (auto supported = require_identity_encoding(input.http_request); !supported) {
     return std::unexpected(std::move(supported.error()));

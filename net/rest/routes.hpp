@@ -21,7 +21,7 @@
 //
 // One table in routes.cpp defines each route's method, path pattern, required permission, parser
 // and query parameters. Routing, 404 and 405 responses, body limits and the OpenAPI document are
-// all derived from it. The node's HttpRouter (cmd/node/serving/client_server.cpp) serves a request
+// all derived from it. The node's HttpRouter (cmd/node/serving/http_router.cpp) serves a request
 // in these steps:
 //
 //   1. required_permission_for() finds the permission, and net/auth authenticates the client.

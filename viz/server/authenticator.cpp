@@ -4,6 +4,7 @@
 #include "net/encoding/base64.hpp"
 #include "net/encoding/text.hpp"
 
+#include <boost/beast/core/string.hpp>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -94,12 +95,12 @@ Identity Authenticator::find_identity(std::string_view token_hash) const {
 Identity Authenticator::authenticate_header(std::string_view header) const {
   const std::string_view scheme = header.substr(0, header.find(' '));
   const std::string_view credentials = header.substr(header.rfind(' ') + 1);
-  if (http::equal_ignoring_case(scheme, "Bearer")) {
+  if (boost::beast::iequals(scheme, "Bearer")) {
     return find_identity(net::sha256(credentials));
   }
   const std::string user_and_password = net::decode_base64(credentials).value_or("");
   const std::size_t colon = user_and_password.find(':');
-  if (!http::equal_ignoring_case(scheme, "Basic") || colon == std::string::npos) {
+  if (!boost::beast::iequals(scheme, "Basic") || colon == std::string::npos) {
     return {};
   }
   const Identity identity = find_identity(net::sha256(user_and_password.substr(colon + 1)));

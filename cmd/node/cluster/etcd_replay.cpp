@@ -37,10 +37,9 @@ Message parse(const std::string& bytes) {
 }
 
 kv::Txn to_txn(const pb::TxnRequest& request) {
-  kv::Txn txn;
-  require(!etcd::convert_txn(txn, request, std::numeric_limits<int>::max()),
-          "is a request that graftd rejects");
-  return txn;
+  auto txn = etcd::to_store_txn(request, std::numeric_limits<int>::max());
+  require(txn.has_value(), "is a request that graftd rejects");
+  return *std::move(txn);
 }
 
 // Removes the parts of a transaction that only recent versions of etcd authorize.

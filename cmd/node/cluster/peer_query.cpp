@@ -34,8 +34,11 @@ std::string version_field(const http::Response& response, std::string_view name)
   return field != nullptr && field->is_string() ? std::string(field->as_string()) : "";
 }
 
-struct EndpointResult : peers::QueryResult {
-  bool is_node = false;  // A graftd node has responded on its client port.
+struct EndpointResult {
+  std::string body{};      // The response to the query, if there was one.
+  std::string error{};     // What to report unless `body` is a valid report.
+  bool connected = false;  // Some server accepted the connection.
+  bool is_node = false;    // A graftd node has responded on its client port.
 };
 
 EndpointResult query_endpoint(const Options& options,
@@ -44,7 +47,7 @@ EndpointResult query_endpoint(const Options& options,
                               Duration timeout) {
   const std::optional<HostPort> address = parse_address(endpoint.address);
   if (!address) {
-    return {{.error = endpoint.address + ": the address is invalid"}};
+    return {.error = endpoint.address + ": the address is invalid"};
   }
   std::optional<HostPort> peer_address = address;
   std::string where = endpoint.address;
@@ -53,9 +56,8 @@ EndpointResult query_endpoint(const Options& options,
     const auto version = client.call({.method = "GET", .target = "/version"}, timeout);
     peer_address = version ? parse_address(version_field(*version, "raft_address")) : std::nullopt;
     if (!peer_address) {
-      return {
-          {.error = version ? cli::describe_failure(*address, version) : version.error().message,
-           .connected = static_cast<bool>(version)}};
+      return {.error = version ? cli::describe_failure(*address, version) : version.error().message,
+              .connected = version.has_value()};
     }
     where += fmt::format(" has the peer address {}", to_string(*peer_address));
     warn_about_address_conflicts(
@@ -64,12 +66,15 @@ EndpointResult query_endpoint(const Options& options,
         *address);
   }
   query.address = to_string(*peer_address);
-  peers::QueryResult result = peers::send_query(*peer_address,
-                                                options.peer_certificates,
-                                                {options.id, formation::encode_query(query)},
-                                                timeout);
-  result.error = where + ": " + (result.body ? "the response is malformed" : result.error);
-  return {result, endpoint.is_client_address};
+  const auto response = peers::send_query(*peer_address,
+                                          options.peer_certificates,
+                                          {options.id, formation::encode_query(query)},
+                                          timeout);
+  return {
+      .body = response.value_or(""),
+      .error = where + ": " + (response ? "the response is malformed" : response.error().message),
+      .connected = response || response.error().connected,
+      .is_node = endpoint.is_client_address};
 }
 
 bool is_valid(const formation::Report& report) {
@@ -122,7 +127,7 @@ SurveyResult run_survey(const Options& options, const formation::Survey& survey)
   std::vector<std::string> errors;
   for (std::size_t i = 0; i < results.size(); ++i) {
     EndpointResult result = results[i].get();
-    std::optional<formation::Report> report = formation::decode_report(result.body.value_or(""));
+    std::optional<formation::Report> report = formation::decode_report(result.body);
     if (report && is_other_deployment(options, survey.query.cluster, *report)) {
       result.error = fmt::format(
           "{} leads to a cluster with no member in -peers (wait for DNS, or list the members by "

@@ -149,14 +149,14 @@ void add_quota(const HealthReporter::Inputs& inputs, health::MemberReport& repor
     report.history_bytes = quota.is_strict ? to_metric(quota.history_bytes) : 0;
   }
   report.quota_member = inputs.status.quota_member.text;
-  report.alarm.clear();
+  report.alarm = health::SpaceAlarm::none;
   if (quota.alarms.has(kv::AlarmType::no_space)) {
     if (quota.is_strict) {
-      report.alarm = "strict";
+      report.alarm = health::SpaceAlarm::strict;
     } else if (quota.alarms.has_persistent_no_space()) {
-      report.alarm = "manual";
+      report.alarm = health::SpaceAlarm::manual;
     } else {
-      report.alarm = "automatic";
+      report.alarm = health::SpaceAlarm::automatic;
     }
   }
   if (inputs.largest_prefix) {

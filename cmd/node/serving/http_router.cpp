@@ -129,9 +129,9 @@ void HttpRouter::authenticate(const http::Request& request, const http::Admissio
   const auth::RequiredPermission required = permission_for(request, authorizer_.service());
   const AuthContextPtr auth_context = make_auth_context(request, required);
   auth_context->authenticate(
-      [auth_context, admission](const auth::AuthResult& error) {
-        if (error) {
-          admission.reject(rest::render_failure(*error));
+      [auth_context, admission](const auth::AuthOutcome& allowed) {
+        if (!allowed) {
+          admission.reject(rest::render_failure(allowed.error()));
         } else {
           admission.accept(auth_context);
         }
@@ -148,8 +148,8 @@ void HttpRouter::handle(http::Request&& request, http::Responder&& respond) {
   const auto auth_context =
       std::static_pointer_cast<auth::AuthContext>(std::exchange(request.auth_context, nullptr));
   if (auth_context->required_permission() != auth::RequiredPermission::keys) {
-    if (const auth::AuthResult error = auth_context->authorize_route()) {
-      return respond(rest::render_failure(auth_context->audit_denial(*error)));
+    if (const auth::AuthOutcome allowed = auth_context->require_route_access(); !allowed) {
+      return respond(rest::render_failure(auth_context->audit_denial(allowed.error())));
     }
     if (rest::is_chaos_path(request.path)) {
       return handle_chaos_request(std::move(request), std::move(respond));
@@ -184,8 +184,8 @@ void HttpRouter::handle_chaos_request(http::Request&& request, http::Responder&&
   if (!callbacks_.chaos) {
     return respond(chaos_disabled_response(chaos_setting_));
   }
-  if (const auto error = http::find_unsupported_condition(request, http::Conditions::none)) {
-    return respond(http::bad_request(*error));
+  if (const auto valid = http::validate_conditions(request, http::Conditions::none); !valid) {
+    return respond(http::bad_request(valid.error()));
   }
   callbacks_.chaos(std::move(request), std::move(respond));
 }
@@ -198,11 +198,11 @@ void HttpRouter::handle_api_request(const AuthContextPtr& auth_context,
   std::shared_ptr<net::ClientAccount> account = request.account;
   const std::shared_ptr<net::RequestMeter> meter = request.meter;
   auto parsed = rest::parse_request(std::move(request), limits_);
-  if (auto* error = std::get_if<http::Response>(&parsed)) {
-    respond(std::move(*error));
+  if (!parsed) {
+    respond(std::move(parsed.error()));
     return;
   }
-  auto& call = std::get<rest::Call>(parsed);
+  rest::Call& call = *parsed;
   call.route.is_anonymous = !is_monitoring && !auth_context->identity().is_trusted();
   meter->record().is_stream = StreamRoutes::includes(call.route.kind);
   const Instant now = callbacks_.now();

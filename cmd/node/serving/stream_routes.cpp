@@ -72,8 +72,8 @@ void StreamRoutes::start_watch(const std::shared_ptr<auth::AuthContext>& auth_co
        op_id = call.op_id,
        respond = std::move(respond)](replica::ClientResponse result) {
         if (std::holds_alternative<kv::WatchResponse>(result.body)) {
-          if (std::optional<kv::Error> error = stream->start(watch, auth_context, result, op_id)) {
-            result.body = *std::move(error);
+          if (auto started = stream->try_start(watch, auth_context, result, op_id); !started) {
+            result.body = std::move(started.error());
           }
         }
         http::Response response = rest::render_response(route, result, node_);

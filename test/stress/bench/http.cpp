@@ -32,14 +32,13 @@ void parse_requests(benchmark::State& state, const std::string& header, const st
     }
     auto parsed =
         http::parse_request_header(std::string_view(header).substr(0, scanner.size()), options);
-    auto* const parsed_header = std::get_if<http::RequestHeader>(&parsed);
-    if (parsed_header == nullptr) {
+    if (!parsed) {
       state.SkipWithError("the header was refused");
       break;
     }
-    parsed_header->request.body = body;
-    auto call = rest::parse_request(std::move(parsed_header->request), limits);
-    if (!std::holds_alternative<rest::Call>(call)) {
+    parsed->request.body = body;
+    auto call = rest::parse_request(std::move(parsed->request), limits);
+    if (!call) {
       state.SkipWithError("the request was refused");
       break;
     }

@@ -34,11 +34,11 @@ void fuzz_docker_log(std::string_view bytes, bool is_tty) {
   viz::sources::DockerLogParser chunked_parser(is_tty);
   std::vector<viz::sources::DockerLine> whole_lines;
   std::vector<viz::sources::DockerLine> chunked_lines;
-  if (!whole_parser.feed(bytes, whole_lines).empty()) {
+  if (!whole_parser.feed(bytes, whole_lines)) {
     return;
   }
   for (std::size_t offset = 0; offset < bytes.size(); offset += 7) {
-    ensure(chunked_parser.feed(bytes.substr(offset, 7), chunked_lines).empty(),
+    ensure(chunked_parser.feed(bytes.substr(offset, 7), chunked_lines).has_value(),
            "a stream that parses at once also parses in chunks");
   }
   whole_parser.finish(whole_lines);

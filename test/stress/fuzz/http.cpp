@@ -15,12 +15,11 @@ namespace {
 // Responds as a node would, except that requests that need a replica get an empty response.
 void handle_request(const http::Request& request, const http::Responder& respond) {
   const auto call = rest::parse_request(request, {});
-  if (const auto* error = std::get_if<http::Response>(&call)) {
-    ensure(error->status >= 400, "a request that cannot be parsed gets an error status");
-    return respond(*error);
+  if (!call) {
+    ensure(call.error().status >= 400, "a request that cannot be parsed gets an error status");
+    return respond(call.error());
   }
-  const auto& parsed = std::get<rest::Call>(call);
-  respond(parsed.request ? http::Response{} : rest::render_local(parsed.route, {}));
+  respond(call->request ? http::Response{} : rest::render_local(call->route, {}));
 }
 
 }  // namespace

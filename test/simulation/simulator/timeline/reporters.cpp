@@ -80,7 +80,7 @@ void Reporters::report(std::size_t server, bool is_periodic) {
   const Timestamps time = node.now();
   const kv::StatusResponse status = node.replica().status(time.mono);
   const kv::MembersResponse members = node.replica().members(time.mono);
-  const node::LatencyCounts requests;
+  const net::Histogram requests(node::report_bounds_us);
   const node::HealthReporter::Inputs inputs{time, status, members, process.links, requests};
   if (is_periodic) {
     process.report = process.reporter->report(inputs);
