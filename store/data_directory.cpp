@@ -183,23 +183,15 @@ DataDirectory::DataDirectory(const std::string& path) : path_(without_trailing_s
                   find_lock_owner(directory_.get())));
 }
 
-EarlierFormatError::EarlierFormatError(const std::string& path)
-    : StoreError(path +
-                 " has the format of a graftd from before commit 75998533, which this version no "
-                 "longer reads. To keep the data, stop all members, run `graftd export` of commit "
-                 "75998533, and pass its file to `graftd restore` with an empty directory") {}
-
 void DataDirectory::check_format() const {
   const auto check = [this](std::string_view name, std::int64_t format) {
-    if (format == 1) {
-      throw EarlierFormatError(path_of(name));
-    }
-    // With the file `members`, a higher number in state.db is damage that can be repaired.
-    const bool is_repairable = name == "state.db" && contains("members");
-    if (format > format_version && !is_repairable) {
+    // A number below 1 is damage. With the file `members`, so is a higher number in state.db.
+    const bool is_damage =
+        format < 1 || (format > format_version && name == "state.db" && contains("members"));
+    if (format != format_version && !is_damage) {
       throw StoreError(
-          fmt::format("{} has format {}, but this version of graftd supports formats up to {}; use "
-                      "the graftd version that wrote it",
+          fmt::format("{} has format {}, but this version of graftd reads only format {}; use the "
+                      "graftd version that wrote it",
                       path_of(name),
                       format,
                       format_version));
@@ -218,10 +210,6 @@ void DataDirectory::check_format() const {
       std::memcpy(&big_endian, &header[60], sizeof big_endian);
       check(name, static_cast<std::int32_t>(ntohl(big_endian)));
     }
-  }
-  // The fence of format 1 was a directory, and may be all that graftd has written.
-  if (contains("snap/db/README")) {
-    throw EarlierFormatError(path_of("snap/db"));
   }
 }
 

@@ -111,10 +111,9 @@ class DataDirectory {
   // messages.
   const std::string& path() const { return path_; }
 
-  // Throws StoreError if a file has a later format than `format_version`, and EarlierFormatError if
-  // it has an earlier one. Call it before any file is interpreted, so that another format is not
-  // mistaken for damage. Requires: no database is open, because closing a file releases the
-  // process's POSIX locks on it.
+  // Throws StoreError if a file has another format than `format_version`. Call it before any file
+  // is interpreted, so that another format is not mistaken for damage. Requires: no database is
+  // open, because closing a file releases the process's POSIX locks on it.
   void check_format() const;
 
   // Sets the directory's mode to 0700. If that fails, returns a warning for the operator, and
@@ -219,11 +218,6 @@ struct DamagedFileError : VerificationError {
 // Thrown if the device fails to read a file (EIO). The error may pass.
 struct UnreadableFileError : DamagedFileError {
   using DamagedFileError::DamagedFileError;
-};
-
-// Thrown if a file was written by a build from before commit 75998533, where compatibility starts.
-struct EarlierFormatError : StoreError {
-  explicit EarlierFormatError(const std::string& path);
 };
 
 // Thrown instead of loading a snapshot that does not fit in memory.

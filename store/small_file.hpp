@@ -22,7 +22,7 @@ inline bool ends_with_checksum(std::string_view bytes) {
 [[noreturn]] inline void throw_unknown_format(const DataDirectory& directory,
                                               std::string_view name) {
   throw StoreError(directory.path_of(name) +
-                   " has an unknown format; a later graftd has written it");
+                   " has an unknown format; use the graftd version that wrote it");
 }
 
 }  // namespace graftd::store

@@ -77,7 +77,8 @@ bool are_valid_peer_urls(const std::vector<std::string>& urls);
 // Returns the "host:port" of `url`, or an empty string if it has none.
 std::string address_of_url(const std::string& url);
 
-// The newest Configuration::version that this build supports.
+// The oldest and the newest Configuration::version that this build supports.
+constexpr std::uint8_t cluster_version_min = 2;
 constexpr std::uint8_t cluster_version_max = 3;
 
 // The cluster membership: all voters and learners (thesis §4.1). It is empty on a server that has

@@ -85,7 +85,7 @@ void verify_values(VerifiedState& state, BlockId block, std::vector<StoredVersio
     if (!value.is_loaded()) {
       copies.push_back(value);
     } else if (value.is_large()) {
-      throw EarlierFormatError("state.db");  // See reject_earlier_layout() for when this happens.
+      throw CorruptionError(fmt::format("block {} has a large value in its row", block.number));
     }
   }
   try {
@@ -298,6 +298,7 @@ std::unique_ptr<VerifiedState> open_and_verify_state(DataDirectory& directory,
         check_format(database);
         state = std::make_unique<VerifiedState>(directory, std::move(database));
         state->row = read_snapshot_row(state->statements.read_snapshot);
+        check_cluster_version(directory, "state.db", state->row.metadata.configuration);
         check_origin(directory, state->row, identity, log_base);
         load_contents(*state, directory.load_progress(), memory_max);
       },

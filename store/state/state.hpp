@@ -40,7 +40,6 @@
 //   blocks.hpp             the encoding of puts and deletes
 //   value_files.hpp        the files with the large values
 //   garbage_collector.hpp  removing the versions that compaction has made unreachable
-//   earlier_layout.hpp     refusing the directories of earlier builds
 //   recovery.hpp           loading and verifying the snapshot at startup
 //   scrub.hpp              the part of a scrub that rereads state.db
 //   salvage.hpp            reading the state of a stopped node, even if it is damaged

@@ -121,7 +121,7 @@ class ScriptBuilder {
   kv::SnapshotMetadata make_metadata() {
     kv::SnapshotMetadata metadata{.position = last_,
                                   .configuration_index = {1},
-                                  .configuration = {},
+                                  .configuration = {.members = {}, .version = cluster_version_max},
                                   .state_hash = kv::compute_state_hash(state_, sessions_),
                                   .revisions = state_.revisions()};
     metadata.configuration.members[node0] = {.role = MemberRole::voter, .raft_address = "h:1"};

@@ -49,7 +49,7 @@ struct SourceState {
   kv::SnapshotMetadata metadata() const {
     kv::SnapshotMetadata metadata{.position = {{index}, {2}, {index * 7}},
                                   .configuration_index = {1},
-                                  .configuration = {},
+                                  .configuration = {.members = {}, .version = cluster_version_max},
                                   .state_hash = kv::compute_state_hash(state, sessions),
                                   .revisions = state.revisions()};
     metadata.configuration.members[node0] = {.role = MemberRole::voter, .raft_address = "h:1"};

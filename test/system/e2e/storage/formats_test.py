@@ -7,10 +7,10 @@ the release. To record one:
 """
 
 import glob
+import itertools
 import json
 import os
 import pathlib
-import shutil
 import subprocess
 import sys
 import tarfile
@@ -19,7 +19,6 @@ import unittest
 from harness import REPOSITORY, Cluster, run_graftd, start_graftd, wait_until
 
 FORMATS = sorted(glob.glob(os.path.join(REPOSITORY, "test", "fixtures", "formats", "[0-9]*")))
-FORMAT_1 = os.path.join(REPOSITORY, "test", "fixtures", "formats", "refused", "node0.tar.xz")
 KEEP_HISTORY = ("-auto-compaction", "100000rev")
 
 
@@ -149,21 +148,23 @@ class FrozenFormats(unittest.TestCase):
             unpack(os.path.join(directory, "node0.tar.xz"), cluster)
             self.assertEqual(exported_contents(cluster.nodes[0].directory), expected["contents"])
 
-    def test_a_later_format_is_refused_before_any_file_changes(self):
+    def test_another_format_is_refused_before_any_file_changes(self):
         for directory, _, cluster in self.each_format():
             node = cluster.nodes[0]
             unpack(os.path.join(directory, "node0.tar.xz"), cluster)
             member = pathlib.Path(node.directory, "member")
             (member / "members").unlink()  # With this file, a higher number in state.db counts as damage.
-            for name, offset, nine in (("identity", 30, b"9"), ("raft.db", 63, b"\x09"), ("state.db", 63, b"\x09")):
+            for number, name in itertools.product((1, 9), ("identity", "raft.db", "state.db")):
+                offset, byte = (30, str(number).encode()) if name == "identity" else (63, bytes([number]))
                 original = (member / name).read_bytes()
-                (member / name).write_bytes(original[:offset] + nine + original[offset + 1:])
+                (member / name).write_bytes(original[:offset] + byte + original[offset + 1:])
                 before = read_files(member)
                 for command in (("node", "-id", node.id, node.directory),
-                                ("export", node.directory, os.path.join(cluster.directory, "exported"))):
+                                ("export", node.directory, os.path.join(cluster.directory, "exported")),
+                                ("restore", "-id", node.id, os.path.join(directory, "store.backup"), node.directory)):
                     result = run_graftd(*command)
                     self.assertEqual(result.returncode, 1, result.stderr)
-                    self.assertIn(f"{name} has format 9, but".encode(), result.stderr)
+                    self.assertIn(f"{name} has format {number}, but".encode(), result.stderr)
                     self.assertEqual(read_files(member), before)
                 (member / name).write_bytes(original)
 
@@ -186,62 +187,6 @@ class FrozenFormats(unittest.TestCase):
             for source in (os.path.join(directory, "store.backup"), os.path.join(cluster.directory, "archive")):
                 output_of("export", source, exported)
                 self.assertNotIn(b"storageVersion", exported.read_bytes())
-
-
-class EarlierFormats(unittest.TestCase):
-    REFUSAL = b"has the format of a graftd from before commit 75998533"
-
-    def setUp(self):
-        self.cluster = self.enterContext(Cluster(1))
-        self.node = self.cluster.nodes[0]
-        self.member = pathlib.Path(self.node.directory, "member")
-        unpack(FORMAT_1, self.cluster)
-
-    def assert_refused(self, command, message):
-        before = read_files(self.cluster.directory)
-        result = run_graftd(*command)
-        self.assertEqual(result.returncode, 1, result)
-        self.assertIn(message, result.stdout + result.stderr, command)
-        self.assertEqual(read_files(self.cluster.directory), before, command)
-
-    def assert_every_command_refuses(self, restore_message=REFUSAL):
-        name, directory = self.node.id, self.node.directory
-        for command in (("node", "-id", name, directory), ("node", "check", "-id", name, directory),
-                        ("etcd", "--data-dir", directory), ("etcd", "check", "--data-dir", directory),
-                        ("export", directory, directory + ".backup"),
-                        ("export", "-salvage", directory, directory + ".backup")):
-            self.assert_refused(command, self.REFUSAL)
-        backup = os.path.join(FORMATS[0], "store.backup")
-        self.assert_refused(("restore", "-id", name, backup, directory), restore_message)
-
-    def relabel_all_but_the_state(self):
-        shutil.rmtree(self.member / "snap")
-        self.overwrite("identity", 30, b"2")
-        self.overwrite("raft.db", 63, b"\x02")
-
-    def overwrite(self, name, offset, data):
-        with open(self.member / name, "r+b") as file:
-            file.seek(offset)
-            file.write(data)
-
-    def test_format_1_is_refused_and_stays_untouched(self):
-        self.assert_every_command_refuses()
-
-    def test_its_fence_alone_is_refused(self):
-        for path in self.member.iterdir():
-            if path.is_file():
-                path.unlink()
-        self.assert_refused(("etcd", "--data-dir", self.node.directory), self.REFUSAL)
-
-    def test_its_state_is_not_repaired_as_damage(self):
-        self.relabel_all_but_the_state()
-        (self.member / "members").touch()
-        self.assert_every_command_refuses()
-
-    def test_its_layout_is_refused_under_the_number_2(self):
-        self.relabel_all_but_the_state()
-        self.overwrite("state.db", 63, b"\x02")
-        self.assert_every_command_refuses(restore_message=b"already contains a node's data")
 
 
 if __name__ == "__main__":

@@ -7,7 +7,6 @@ Without it, the test is a rolling restart of this version, which keeps the test 
 import json
 import os
 import pathlib
-import socket
 import tarfile
 import threading
 import time
@@ -16,7 +15,6 @@ import unittest
 import pytest
 
 from harness import REPOSITORY, Cluster, Connection, graftd, request, wait_until
-from harness.peer_frames import encode_string, frame, hello_frame
 from harness.sabotage import flip_in_files
 
 PREVIOUS_RELEASE = os.environ.get("GRAFTD_BEFORE") or graftd()
@@ -161,7 +159,7 @@ class MixedCluster(unittest.TestCase):
 
     def test_a_cluster_that_began_with_the_oldest_format_is_upgraded(self):
         with Cluster(secure=True) as cluster:
-            with tarfile.open(os.path.join(REPOSITORY, "test/fixtures/formats/2/node0.tar.xz")) as archive:
+            with tarfile.open(os.path.join(REPOSITORY, "test/fixtures/formats/2-0.1.0/node0.tar.xz")) as archive:
                 archive.extractall(cluster.directory)
             for node in cluster.nodes:
                 node.program = PREVIOUS_RELEASE
@@ -172,49 +170,3 @@ class MixedCluster(unittest.TestCase):
             for node in cluster.nodes:
                 for key, value in (("snapshot/a", "2"), ("log/a", "2"), *((each.id, "v") for each in cluster.nodes)):
                     self.assertEqual(node.get(key).json(), {key: value})
-
-
-class SkippedRelease(unittest.TestCase):
-    """Plays a peer from before 0.1.0, whose frames differ from today's only in their version."""
-
-    MAGIC = b"graftd peer "
-    VERSION = bytes([2])
-    ADVICE = "upgrade all members to 0.1.0"
-
-    @staticmethod
-    def response_of(node, first_frame):
-        with socket.create_connection(("127.0.0.1", node.raft_port), 5) as connection:
-            connection.sendall(first_frame)
-            return connection.recv(9999)
-
-    def test_a_peer_that_dials_is_told_to_upgrade(self):
-        with Cluster(1) as cluster:
-            node = cluster.start().wait_leader()
-            cluster_id = node.status()["cluster"]
-            # A new node sends no handshake until it has a response to its query, whose 13 bytes may all be zero.
-            query = frame(b"graftd query\n" + self.VERSION + encode_string("joker") + encode_string("\0" * 13))
-            self.assertIn(cluster_id.encode(), self.response_of(node, query))
-            self.assertNotIn(self.MAGIC, self.response_of(node, query))
-            hello = hello_frame(cluster_id, node.id, version=self.VERSION)
-            self.assertIn(self.ADVICE.encode(), self.response_of(node, hello))
-
-    def test_a_member_that_dials_such_a_peer_says_how_to_upgrade(self):
-        with Cluster() as cluster:
-            leader = cluster.start().wait_leader()
-            old = next(node for node in cluster.nodes if node is not leader)
-            status = old.status()
-            old.kill()
-            acceptance = frame(self.MAGIC + self.VERSION + b"\0\0" + encode_string(status["cluster"]) +
-                               encode_string(old.id) + int(status["storage_id"], 16).to_bytes(8, "little") + b"\0\0\0")
-
-            def has_logged_the_advice():
-                with listener.accept()[0] as connection:
-                    connection.settimeout(5)
-                    connection.recv(9999)
-                    connection.sendall(acceptance)
-                    connection.recv(9999)
-                return self.ADVICE in leader.log()
-
-            with socket.create_server(("127.0.0.1", old.raft_port)) as listener:
-                listener.settimeout(10)
-                wait_until("the advice in the leader's log", has_logged_the_advice)
