@@ -92,9 +92,8 @@ struct Configuration {
   // True from the creation of a cluster until it first has no reason to await voters. No client has
   // written to a log whose latest configuration is forming (core/formation/formation.hpp).
   bool is_forming = false;
-  // The cluster version, which selects the rules for applying later entries. The leader raises it
-  // once all members support that, and it never falls. Every cluster begins with version 2 or
-  // later, so only a configuration without members has the default.
+  // The cluster version, which names the rules for applying later entries. All supported versions
+  // have the same rules. Only a configuration without members has the default.
   std::uint8_t version = 1;
   bool operator==(const Configuration&) const = default;
 

@@ -81,7 +81,6 @@ void StateMachine::enforce_quota(TxnError error) {
 }
 
 void StateMachine::restore_metadata(const Configuration& configuration, const Alarms& alarms) {
-  version_ = configuration.version;
   quota_.set_limit(configuration);
   quota_.alarms() = alarms;
 }

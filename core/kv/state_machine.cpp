@@ -77,7 +77,6 @@ StateMachine::ApplyResult StateMachine::apply_decoded(Index index, std::string_v
     history_.restart_at(revision_);
     quota_.clear_history();
   } else if (const auto* change = std::get_if<ChangeConfiguration>(&*command)) {
-    version_ = change->configuration.version;
     quota_.set_limit(change->configuration);
   } else if (const auto* set_alarm = std::get_if<SetAlarm>(&*command)) {
     if (set_alarm->is_active) {
@@ -317,7 +316,6 @@ StateMachine StateMachine::release_contents() {
   revision_ = contents.revision_;
   history_.compact(contents.history_.compacted());
   auth_ = contents.auth_;
-  version_ = contents.version_;
   quota_ = contents.quota_.without_records();
   return contents;
 }

@@ -310,11 +310,8 @@ class StateMachine {
   // is missing; the store is then unusable.
   bool finish_loading(const Revisions& revisions, Leases leases);
 
-  // Sets version(), the quota's limit and the alarms from a snapshot, after finish_loading().
+  // Sets the quota's limit and the alarms from a snapshot, after finish_loading().
   void restore_metadata(const Configuration& configuration, const Alarms& alarms);
-
-  // Returns the Configuration::version that was applied last.
-  std::uint8_t version() const { return version_; }
 
   // Returns the quota, with write access for freeing its records of compacted revisions.
   Quota& quota() { return quota_; }
@@ -421,7 +418,6 @@ class StateMachine {
   KeyMap keys_;
   std::uint64_t digest_ = 0;  // The sum of digest_of_key() over all keys.
   Revision revision_{1};
-  std::uint8_t version_ = 1;
   std::optional<std::uint64_t> size_before_open_revision_;
   History history_;
   Stamp stamp_;  // Of the entry that is being applied.

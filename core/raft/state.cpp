@@ -71,14 +71,6 @@ bool State::is_majority_rolled_back() const {
 // A leader's log is authoritative, even if a forged request disputed it earlier.
 Index State::disputed_index() const { return is_leader() ? Index{} : rollbacks.disputed_index(); }
 
-// A member without a recorded handshake may run any version.
-bool State::all_members_support(std::uint8_t version) const {
-  return std::ranges::all_of(configuration().members, [&](const auto& member) {
-    const PeerIncarnation* known = rollbacks.find_record(member.first, member.second.storage_id);
-    return member.first == self || (known != nullptr && known->max_version >= version);
-  });
-}
-
 SnapshotMetadata State::snapshot_metadata_at(Index applied) const {
   const std::optional<Position> position = log.position_at(applied);
   ensure(position.has_value(), "the last applied entry is in the log or is its base");

@@ -119,9 +119,6 @@ struct State {
   // those connections to receive acknowledgments and to announce the commit.
   Configuration peers_to_connect() const;
 
-  // Returns true if every other member supported wire version `version` at its latest recorded
-  // handshake. Returns false if a member has no recorded handshake.
-  bool all_members_support(std::uint8_t version) const;
   // Returns the metadata for a snapshot of the state after entry `applied`. Requires: `applied` is
   // in the log or is its base, and is not before the latest committed configuration entry.
   SnapshotMetadata snapshot_metadata_at(Index applied) const;

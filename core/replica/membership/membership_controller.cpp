@@ -121,13 +121,6 @@ void MembershipController::advance(StepContext& ctx) {
   if (pending_.any_in_phase<phase::Transferring>()) {
     advance_transfers(ctx);
   }
-  if (raft_.state().configuration().version < cluster_version_max && raft_.state().is_leader() &&
-      raft_.state().all_members_support(cluster_version_max) && !raft_.state().is_transferring() &&
-      !raft_.state().membership_obstacle()) {
-    Configuration upgraded = raft_.state().configuration();
-    upgraded.version = cluster_version_max;
-    raft_.propose_configuration(ctx, upgraded, "update");
-  }
 }
 
 void MembershipController::advance_changes(StepContext& ctx) {

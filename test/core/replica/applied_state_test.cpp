@@ -53,4 +53,18 @@ TEST_CASE_FIXTURE(AppliedStateFixture, "restoring a snapshot replaces the store 
   CHECK(state.state_hash() == empty);
 }
 
+TEST_CASE("a user cannot write in the session of another") {
+  MemberFixture member;
+  member.elect();
+  const auto succeeds = [&](const kv::Command& command, kv::OwnerId user) {
+    member.raft.propose(member.ctx, kv::encode_command(command, kv::AuthGuard{.owner = user}), "");
+    return !error_code(member.commit().response);
+  };
+  const kv::SessionStamp stamp{.time_us = 1, .ttl_us = 1000, .sessions_max = 10};
+  REQUIRE(succeeds(kv::OpenSession{"s", stamp}, {1}));
+  const kv::SessionKey key{kv::session_id("s", member.state.index()), 1};
+  CHECK_FALSE(succeeds(kv::SessionWrite{key, stamp, kv::Delete{"theirs"}}, {3}));
+  CHECK(succeeds(kv::SessionWrite{key, stamp, kv::Delete{"mine"}}, {1}));
+}
+
 }  // namespace graftd::replica

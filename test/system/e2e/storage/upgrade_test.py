@@ -104,7 +104,6 @@ class UpgradeTest(unittest.TestCase):
             cluster.start()
             with Writers(cluster) as writers:
                 time.sleep(1)
-                # The last upgrade may raise the cluster version, after which there is no way back.
                 self.rolling_restart(cluster, cluster.nodes[:2], graftd())
                 if PREVIOUS_RELEASE != graftd():
                     self.rolling_restart(cluster, cluster.nodes[:2], PREVIOUS_RELEASE)
