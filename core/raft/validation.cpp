@@ -36,22 +36,22 @@ bool has_possible_numbers(const Message& message) {
 
 }  // namespace
 
-std::string_view Raft::validate_message(const Message& message) const {
+std::expected<void, std::string_view> Raft::validate_message(const Message& message) const {
   if (!has_possible_numbers(message)) {
-    return "has an impossible term, index or timeout";
+    return std::unexpected("has an impossible term, index or timeout");
   }
   if (message.term != state_.term()) {
-    return "";
+    return {};
   }
   const bool claims_leadership = std::holds_alternative<AppendRequest>(message.body) ||
                                  std::holds_alternative<InstallSnapshotRequest>(message.body);
   if (claims_leadership && state_.is_leader()) {
-    return "the sender claims to be leader in our term";
+    return std::unexpected("the sender claims to be leader in our term");
   }
   const auto* reply = std::get_if<AppendReply>(&message.body);
   if (reply != nullptr && state_.is_leader() && reply->accepted &&
       reply->match > state_.log.last_index()) {
-    return "acknowledges entries that do not exist";
+    return std::unexpected("acknowledges entries that do not exist");
   }
   // A future round would confirm reads that have not even been requested yet.
   const auto* notice = std::get_if<WriteInProgress>(&message.body);
@@ -62,9 +62,9 @@ std::string_view Raft::validate_message(const Message& message) const {
     round = notice->round;
   }
   if (state_.is_leader() && round > state_.leader_state().round) {
-    return "acknowledges a heartbeat round that was never sent";
+    return std::unexpected("acknowledges a heartbeat round that was never sent");
   }
-  return "";
+  return {};
 }
 
 // Forged messages can raise the term, and a cluster whose term has reached the maximum can never
@@ -75,7 +75,7 @@ std::string_view Raft::validate_message(const Message& message) const {
 // it. A server that was offline while the other members moved on thus still catches up, and a
 // server that a forged message has moved stays within reach of the others. While the leader is
 // alive, a term that is far ahead is accepted only from a member.
-bool Raft::reject_implausible_term(StepContext& ctx, const ReceivedMessage& received) {
+bool Raft::admit_term(StepContext& ctx, const ReceivedMessage& received) {
   constexpr std::uint64_t plausible_term_max = std::uint64_t{1} << 52;
   // One per millisecond for 7 weeks.
   constexpr std::uint64_t elections_max = std::uint64_t{1} << 32;
@@ -83,23 +83,21 @@ bool Raft::reject_implausible_term(StepContext& ctx, const ReceivedMessage& rece
   const std::uint64_t local_term = state_.term().value;
   const std::uint64_t message_term = received.message.term.value;
   if (message_term <= local_term || message_term - local_term <= elections_max) {
-    return false;
+    return true;
   }
   const bool sender_plausible =
       is_from_member(state_.configuration(), received) || !leader_is_alive(ctx.now.mono);
   if (sender_plausible && message_term <= plausible_term_max) {
-    return false;
+    return true;
   }
   reject_message(ctx, received.message, "implausibly high term");
   if (sender_plausible) {
     adopt_term(ctx, {std::max(local_term + step, plausible_term_max)});
   }
-  return true;
+  return false;
 }
 
-bool Raft::reject_invalid_entries(StepContext& ctx,
-                                  const Message& message,
-                                  const AppendRequest& request) {
+bool Raft::admit_entries(StepContext& ctx, const Message& message, const AppendRequest& request) {
   if (!verify_log_hashes(request)) {
     recorder_.record(
         ctx,
@@ -109,15 +107,15 @@ bool Raft::reject_invalid_entries(StepContext& ctx,
             .message = "dropped entries that do not continue the log",
             .fields = {{"from", message.from.text},
                        {"hint", "if this persists, restart this node, and then the leader"}}});
-    return true;
+    return false;
   }
   // An undecodable entry would crash every server that stores it, again after each restart.
   if (!std::ranges::all_of(request.entries,
                            [this](const Entry& entry) { return is_decodable(entry); })) {
     reject_message(ctx, message, "log entry cannot be decoded by this version");
-    return true;
+    return false;
   }
-  return false;
+  return true;
 }
 
 bool Raft::is_decodable(const Entry& entry) const {

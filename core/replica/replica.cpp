@@ -36,6 +36,7 @@
 #include "core/time/duration.hpp"
 
 #include <algorithm>
+#include <expected>
 #include <map>
 #include <span>
 #include <string>
@@ -119,7 +120,7 @@ class Replica::Impl {
                           const raft::Message& message,
                           Duration timeout,
                           GuardedRequest&& guarded);
-  std::optional<kv::Error> check_admission(const kv::Request& request) const;
+  std::expected<void, kv::Error> admit(const kv::Request& request) const;
 
   // The work that follows the inputs.
   bool may_postpone_work(const Input& input) const;
@@ -585,8 +586,8 @@ void Replica::Impl::on_client_request(StepContext& ctx, ClientRequest client_req
     ctx.out.responses.back().revisions = visible_revisions();
     return;
   }
-  if (std::optional<kv::Error> error = check_admission(client_request.request)) {
-    return responder_.respond_to_client(ctx, client_request.id, *std::move(error));
+  if (auto admitted = admit(client_request.request); !admitted) {
+    return responder_.respond_to_client(ctx, client_request.id, std::move(admitted).error());
   }
   PendingRequest request{.id = client_request.id,
                          .request = std::move(client_request.request),
@@ -619,17 +620,17 @@ void Replica::Impl::on_forward_request(StepContext& ctx,
                                       : "",
                          .guard = std::move(guarded.guard),
                          .author = std::move(guarded.author)};
-  std::optional<kv::Error> error = check_admission(request.request);
+  std::expected<void, kv::Error> admitted = admit(request.request);
   const PendingId pending_id = pending_.add(std::move(request));
-  if (error) {
-    responder_.respond(ctx, pending_id, *std::move(error));
-  } else {
+  if (admitted) {
     router_.dispatch(ctx, pending_id);
+  } else {
+    responder_.respond(ctx, pending_id, std::move(admitted).error());
   }
 }
 
-std::optional<kv::Error> Replica::Impl::check_admission(const kv::Request& request) const {
-  return admission_.check(
+std::expected<void, kv::Error> Replica::Impl::admit(const kv::Request& request) const {
+  return admission_.admit(
       request, {.requests = pending_.size() - watches_.size(), .bytes = pending_.bytes()});
 }
 

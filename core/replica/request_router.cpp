@@ -116,30 +116,31 @@ bool RequestRouter::must_hold(const kv::Request& request) const {
   return (traits.access == Access::writes || reads_keys) && facts_.recovery.awaits_voters();
 }
 
-std::optional<kv::Error> RequestRouter::admit_to_disk(const kv::Request& request, Instant now) {
+std::expected<void, kv::Error> RequestRouter::require_disk_space(const kv::Request& request,
+                                                                 Instant now) {
   const DiskSpace space = facts_.raft.quorum_disk_space(now);
   if (has_disk_space_for(request, space)) {
-    return std::nullopt;
+    return {};
   }
   if (space != DiskSpace::none && !pending_.any_in_phase<phase::Delayed>() &&
       handlers_.compactor.admit_write_after_delete()) {
-    return std::nullopt;
+    return {};
   }
   const std::string reason =
       facts_.raft.disk.space() == DiskSpace::enough
           ? "a majority of the voters cannot store more data"
           : "the leader " + facts_.node.text +
                 " cannot store more data, and no other server could take over";
-  return kv::Error{kv::ErrorCode::no_space,
-                   reason +
-                       "; free some space there, or delete keys and compact the history; if "
-                       "there is space, the log there names a file that was deleted"};
+  return std::unexpected(
+      kv::Error{kv::ErrorCode::no_space,
+                reason + "; free some space there, or delete keys and compact the history; if "
+                         "there is space, the log there names a file that was deleted"});
 }
 
 void RequestRouter::execute_as_leader(StepContext& ctx, PendingId pending_id) {
   const PendingRequest& pending = pending_.at(pending_id);
-  if (std::optional<kv::Error> error = admit_to_disk(pending.request, ctx.now.mono)) {
-    return responder_.respond(ctx, pending_id, *std::move(error));
+  if (auto fits = require_disk_space(pending.request, ctx.now.mono); !fits) {
+    return responder_.respond(ctx, pending_id, std::move(fits).error());
   }
   // Membership changes have no other check. Reads and writes are checked again when they take
   // effect.
@@ -174,8 +175,8 @@ void RequestRouter::execute_as_leader(StepContext& ctx, PendingId pending_id) {
             handlers_.proposer.propose(ctx, pending_id, kv::SetAlarm{set.alarm, set.is_active});
           },
           [&](const kv::JoinRequest& join) {
-            if (std::optional<kv::Error> error = handlers_.quota.check_join(join)) {
-              return responder_.respond(ctx, pending_id, *std::move(error));
+            if (auto admitted = handlers_.quota.admit_join(join); !admitted) {
+              return responder_.respond(ctx, pending_id, std::move(admitted).error());
             }
             handlers_.membership.start_change(pending_id);
           },

@@ -11,6 +11,7 @@
 #include "core/replica/writes/forwarder.hpp"
 #include "core/replica/writes/proposer.hpp"
 
+#include <expected>
 #include <functional>
 #include <map>
 
@@ -72,8 +73,8 @@ class RequestRouter {
   bool must_hold(const kv::Request& request) const;
   // Returns true if the write waits for a load.
   bool load_inputs(StepContext& ctx, PendingId pending_id, const kv::Txn& txn);
-  // Returns an error if the disks of a quorum lack the space for `request`.
-  std::optional<kv::Error> admit_to_disk(const kv::Request& request, Instant now);
+  // Fails if the disks of a quorum lack the space for `request`.
+  std::expected<void, kv::Error> require_disk_space(const kv::Request& request, Instant now);
   void execute_as_leader(StepContext& ctx, PendingId pending_id);
   void start_watch(StepContext& ctx, PendingId pending_id, const kv::WatchRequest& request);
 

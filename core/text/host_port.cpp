@@ -1,7 +1,8 @@
 #include "core/text/host_port.hpp"
 
+#include "core/text/number.hpp"
+
 #include <algorithm>
-#include <charconv>
 #include <optional>
 
 namespace graftd {
@@ -13,67 +14,60 @@ bool is_letter_or_digit(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
 }
 
-// Returns the part of an error message that follows the quoted address, or "" if `name` is valid.
-std::string_view validate_host_name(std::string_view name) {
+// Checks only the characters, allowing a zone such as "%eth0". A malformed address that passes this
+// check fails on connect.
+bool looks_like_ipv6(std::string_view address) {
+  return address.contains(':') && std::ranges::all_of(address, [](char c) {
+           return is_letter_or_digit(c) || c == ':' || c == '.' || c == '%';
+         });
+}
+
+// An error of the next two functions is the part of a message that follows the quoted address.
+std::expected<void, std::string_view> validate_host_name(std::string_view name) {
   if (name.empty()) {
-    return "has no host";
+    return std::unexpected("has no host");
   }
   if (name.size() > host_name_bytes_max) {
-    return "has a host name longer than 253 characters";
+    return std::unexpected("has a host name longer than 253 characters");
   }
   // Underscores are not valid in host names, but container names have them.
   const bool valid = std::ranges::all_of(
       name, [](char c) { return is_letter_or_digit(c) || c == '.' || c == '-' || c == '_'; });
-  return valid ? "" : "has an invalid character in the host name";
+  if (!valid) {
+    return std::unexpected("has an invalid character in the host name");
+  }
+  return {};
 }
 
-// Checks only the characters, allowing a zone such as "%eth0". A malformed address that passes this
-// check fails on connect.
-std::string_view validate_ipv6(std::string_view address) {
-  const bool valid = address.contains(':') && std::ranges::all_of(address, [](char c) {
-                       return is_letter_or_digit(c) || c == ':' || c == '.' || c == '%';
-                     });
-  return valid ? "" : "has no IPv6 address between the brackets";
-}
-
-std::optional<std::uint16_t> parse_port(std::string_view text) {
-  std::uint16_t port = 0;
-  const char* end = text.data() + text.size();
-  const auto [stop, error] = std::from_chars(text.data(), end, port);
-  const bool valid = error == std::errc() && stop == end && port > 0;
-  return valid ? std::optional(port) : std::nullopt;
-}
-
-// The parts of "host:port". `error` describes a problem with the host, and is empty if there is
-// none.
+// The parts of "host:port".
 struct SplitAddress {
   std::string_view host;  // Without brackets.
   std::optional<std::string_view> port;
-  std::string_view error;
 };
 
-SplitAddress split_host_port(std::string_view text) {
+std::expected<SplitAddress, std::string_view> split_host_port(std::string_view text) {
   const bool bracketed = text.starts_with('[');
   const std::size_t host_end = bracketed ? text.find(']') : 0;
-  SplitAddress split;
   if (host_end == std::string_view::npos) {
-    split.error = "has no closing bracket";
-    return split;
+    return std::unexpected("has no closing bracket");
   }
   const std::size_t colon = text.find(':', host_end);
-  split.host = text.substr(0, colon);
+  SplitAddress split{.host = text.substr(0, colon), .port = std::nullopt};
   if (colon != std::string_view::npos) {
     split.port = text.substr(colon + 1);
   }
-  if (bracketed && split.host.size() != host_end + 1) {
-    split.error = "has extra characters between the bracket and the port";
-  } else if (bracketed) {
+  if (bracketed) {
+    if (split.host.size() != host_end + 1) {
+      return std::unexpected("has extra characters between the bracket and the port");
+    }
     split.host = split.host.substr(1, host_end - 1);
-    split.error = validate_ipv6(split.host);
+    if (!looks_like_ipv6(split.host)) {
+      return std::unexpected("has no IPv6 address between the brackets");
+    }
   } else if (split.port && split.port->contains(':')) {
-    split.error = "looks like an IPv6 address without brackets";
-  } else {
-    split.error = validate_host_name(split.host);
+    return std::unexpected("looks like an IPv6 address without brackets");
+  } else if (const auto valid = validate_host_name(split.host); !valid) {
+    return std::unexpected(valid.error());
   }
   return split;
 }
@@ -93,19 +87,19 @@ std::expected<HostPort, AddressError> parse_address(std::string_view address,
   if (address.contains('/')) {
     return reject("has a path");
   }
-  const SplitAddress split = split_host_port(address);
-  if (!split.error.empty()) {
-    return reject(split.error);
+  const auto split = split_host_port(address);
+  if (!split) {
+    return reject(split.error());
   }
-  if (!split.port && default_port == 0) {
+  if (!split->port && default_port == 0) {
     return reject("has no port");
   }
-  const std::optional<std::uint16_t> port =
-      split.port ? parse_port(*split.port) : std::optional(default_port);
-  if (!port) {
+  const std::uint16_t port =
+      split->port ? parse_number<std::uint16_t>(*split->port).value_or(0) : default_port;
+  if (port == 0) {
     return reject("has no port between 1 and 65535");
   }
-  return HostPort{std::string(split.host), *port};
+  return HostPort{std::string(split->host), port};
 }
 
 }  // namespace

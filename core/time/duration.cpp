@@ -1,10 +1,10 @@
 #include "core/time/duration.hpp"
 
 #include "core/text/ascii.hpp"
+#include "core/text/number.hpp"
 
 #include <algorithm>
 #include <array>
-#include <optional>
 
 namespace graftd {
 
@@ -35,8 +35,8 @@ class DurationParser {
       return std::unexpected(DurationError::empty);
     }
     while (!input_.empty()) {
-      if (const std::optional<DurationError> error = parse_component()) {
-        return std::unexpected(*error);
+      if (const auto consumed = consume_component(); !consumed) {
+        return std::unexpected(consumed.error());
       }
     }
     return std::chrono::nanoseconds(total_ns_);
@@ -53,9 +53,9 @@ class DurationParser {
   }
 
   // Consumes one number and its unit, and adds their value to the total.
-  std::optional<DurationError> parse_component() {
+  std::expected<void, DurationError> consume_component() {
     if (input_.starts_with('-')) {
-      return DurationError::negative;
+      return std::unexpected(DurationError::negative);
     }
     const std::string_view integer = consume_while(is_digit);
     std::string_view fraction;
@@ -64,43 +64,40 @@ class DurationParser {
       fraction = consume_while(is_digit);
     }
     if (integer.empty() && fraction.empty()) {
-      return DurationError::no_number;
+      return std::unexpected(DurationError::no_number);
     }
     if (input_.empty() || is_digit(input_.front())) {
-      return DurationError::no_unit;
+      return std::unexpected(DurationError::no_unit);
     }
     const std::string_view name =
         consume_while([](char c) { return !is_digit(c) && c != '.' && c != '-' && c != ' '; });
     const auto unit = std::ranges::find(time_units, name, &TimeUnit::name);
-    return unit == time_units.end() ? DurationError::unknown_unit
-                                    : add(integer, fraction, unit->ns);
+    if (unit == time_units.end()) {
+      return std::unexpected(DurationError::unknown_unit);
+    }
+    return accumulate(integer, fraction, unit->ns);
   }
 
   // Adds the decimal number `integer`.`fraction`, in a unit of `ns` nanoseconds, to the total.
-  std::optional<DurationError> add(std::string_view integer,
-                                   std::string_view fraction,
-                                   std::int64_t ns) {
-    std::int64_t number = 0;
-    for (const char digit : integer) {
-      if (__builtin_mul_overflow(number, 10, &number) ||
-          __builtin_add_overflow(number, digit - '0', &number)) {
-        return DurationError::overflow;
-      }
-    }
-    if (__builtin_mul_overflow(number, ns, &number) ||
-        __builtin_add_overflow(total_ns_, number, &total_ns_)) {
-      return DurationError::overflow;
+  std::expected<void, DurationError> accumulate(std::string_view integer,
+                                                std::string_view fraction,
+                                                std::int64_t ns) {
+    const auto number = parse_number<std::int64_t>(integer.empty() ? "0" : integer);
+    std::int64_t integer_ns = 0;
+    if (!number || __builtin_mul_overflow(*number, ns, &integer_ns) ||
+        __builtin_add_overflow(total_ns_, integer_ns, &total_ns_)) {
+      return std::unexpected(DurationError::overflow);
     }
     for (const char digit : fraction) {
       if (ns % 10 != 0 && digit != '0') {
-        return DurationError::too_precise;
+        return std::unexpected(DurationError::too_precise);
       }
       ns /= 10;
       if (__builtin_add_overflow(total_ns_, (digit - '0') * ns, &total_ns_)) {
-        return DurationError::overflow;
+        return std::unexpected(DurationError::overflow);
       }
     }
-    return std::nullopt;
+    return {};
   }
 
   std::string_view input_;

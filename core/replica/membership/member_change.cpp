@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <utility>
 
@@ -24,12 +23,12 @@ struct MemberCounts {
   bool has_started_quorum() const { return 2 * started_voters > voters; }
 };
 
-// Makes one change to `next`. Each function returns the error that prevents the change, if any.
+// Makes one change to `next`.
 struct MemberEditor {
-  using Rejection = std::optional<kv::Error>;
+  using Result = std::expected<void, kv::Error>;
 
-  static kv::Error conflict(std::string_view message) {
-    return {kv::ErrorCode::conflict, std::string(message)};
+  static std::unexpected<kv::Error> conflict(std::string_view message) {
+    return std::unexpected(kv::Error{kv::ErrorCode::conflict, std::string(message)});
   }
 
   MemberCounts count() const {
@@ -67,19 +66,19 @@ struct MemberEditor {
     });
   }
 
-  Rejection check_started_quorum() const {
+  Result require_started_quorum() const {
     if (next.voters().empty()) {
       return conflict(std::string(member_errors::not_enough_started) + ": no voter would be left");
     }
     if (options.strict_reconfig_check && !count().has_started_quorum()) {
       return conflict(member_errors::not_enough_started);
     }
-    return std::nullopt;
+    return {};
   }
 
-  Rejection add(bool as_learner) {
+  Result add(bool as_learner) {
     if (exists()) {
-      return std::nullopt;  // An earlier attempt of this request has succeeded.
+      return {};  // An earlier attempt of this request has succeeded.
     }
     const MemberCounts counts = count();
     // A cluster of one could never grow if it had to keep a started quorum.
@@ -92,7 +91,8 @@ struct MemberEditor {
     }
     // Like etcd, this counts even a new learner as an absent voter.
     if (are_too_few(counts.connected_voters)) {
-      return kv::Error{kv::ErrorCode::unavailable, std::string(member_errors::unhealthy)};
+      return std::unexpected(
+          kv::Error{kv::ErrorCode::unavailable, std::string(member_errors::unhealthy)});
     }
     if (are_urls_taken()) {
       return conflict(member_errors::urls_exist);
@@ -102,10 +102,10 @@ struct MemberEditor {
     }
     next.unstarted[change.member_id] = {
         .name = "", .peer_urls = change.peer_urls, .is_learner = as_learner};
-    return std::nullopt;
+    return {};
   }
 
-  Rejection update() {
+  Result update() {
     if (are_urls_taken()) {
       return conflict(member_errors::urls_exist);
     }
@@ -115,44 +115,46 @@ struct MemberEditor {
       next.members.at(*name).peer_urls = change.peer_urls;
       next.members.at(*name).raft_address = address_of_url(change.peer_urls.front());
     }
-    return std::nullopt;
+    return {};
   }
 
   // A lagging voter would delay commits, and an absent one would weaken the quorum.
-  Rejection promote() {
+  Result promote() {
     if (!is_learner() && !change.waits_until_voter) {
       return conflict(member_errors::not_learner);
     }
     if (name != nullptr && next.is_voter(*name)) {
-      return std::nullopt;
+      return {};
     }
     if (name == nullptr || !health.is_caught_up(*name)) {
       return conflict(member_errors::not_in_sync);
     }
     next.members.at(*name).role = MemberRole::voter;
     next.members.at(*name).auto_promote = false;
-    return check_started_quorum();
+    return require_started_quorum();
   }
 
-  Rejection remove() {
+  Result remove() {
     if (name == nullptr) {
       next.unstarted.erase(change.member_id);
-      return std::nullopt;
+      return {};
     }
     const bool was_learner = is_learner();
     next.members.erase(*name);
-    return was_learner ? std::nullopt : check_started_quorum();
+    return was_learner ? Result() : require_started_quorum();
   }
 
-  Rejection apply() {
+  Result apply() {
     using Action = kv::MemberChangeRequest::Action;
     const bool adds = change.action == Action::add_voter || change.action == Action::add_learner;
     if ((adds || change.action == Action::update) && !are_valid_peer_urls(change.peer_urls)) {
-      return kv::Error{kv::ErrorCode::bad_request, std::string(member_errors::invalid_urls)};
+      return std::unexpected(
+          kv::Error{kv::ErrorCode::bad_request, std::string(member_errors::invalid_urls)});
     }
     if (adds ? change.member_id == 0 : !exists()) {
       const std::string details = change.name.text.empty() ? "" : ": " + change.name.text;
-      return kv::Error{kv::ErrorCode::not_found, std::string(member_errors::not_found) + details};
+      return std::unexpected(
+          kv::Error{kv::ErrorCode::not_found, std::string(member_errors::not_found) + details});
     }
     if (adds) {
       return add(change.action == Action::add_learner);
@@ -180,8 +182,8 @@ std::expected<Configuration, kv::Error> apply_member_change(const Configuration&
       current.members, [&](const auto& member) { return change.targets(member.first, current); });
   const NodeId* name = target != current.members.end() ? &target->first : nullptr;
   MemberEditor editor{current, name, change, health, options};
-  if (std::optional<kv::Error> error = editor.apply()) {
-    return std::unexpected(*std::move(error));
+  if (auto applied = editor.apply(); !applied) {
+    return std::unexpected(std::move(applied).error());
   }
   return std::move(editor.next);
 }

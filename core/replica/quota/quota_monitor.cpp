@@ -118,7 +118,7 @@ void QuotaMonitor::log(StepContext& ctx, std::string level, std::string message,
 
 // Logins can take a full store slightly beyond its quota. The tolerance of 1% lets a server of the
 // same size replace a member of such a store.
-std::optional<kv::Error> QuotaMonitor::check_join(const kv::JoinRequest& join) const {
+std::expected<void, kv::Error> QuotaMonitor::admit_join(const kv::JoinRequest& join) const {
   const Member* existing = raft_.state().configuration().find(join.id);
   const kv::QuotaStatus& status = state_.store().quota().status();
   const auto fits = [](std::uint64_t used, std::uint64_t quota) {
@@ -130,19 +130,19 @@ std::optional<kv::Error> QuotaMonitor::check_join(const kv::JoinRequest& join) c
                                   : std::max(join.quota_bytes, join.disk_quota_bytes);
   if ((existing != nullptr && existing->storage_id == join.storage_id) ||
       (fits_memory && fits(status.used_bytes(), quota))) {
-    return std::nullopt;
+    return {};
   }
   const std::uint64_t limit_bytes = fits_memory ? quota : join.quota_bytes;
   const std::uint64_t used_bytes = fits_memory ? status.used_bytes() : status.memory_bytes;
   const std::uint64_t history_bytes =
       fits_memory ? status.history_bytes : status.memory_history_bytes;
-  return kv::Error{kv::ErrorCode::conflict,
-                   "server " + join.id.text + " is too small for this cluster: its quota is " +
-                       std::to_string(limit_bytes) + " bytes, but the store holds " +
-                       std::to_string(used_bytes) + " bytes, of which " +
-                       std::to_string(history_bytes) +
-                       " are history; give the server more memory or a larger quota, or "
-                       "delete keys and compact first"};
+  return std::unexpected(kv::Error{
+      kv::ErrorCode::conflict,
+      "server " + join.id.text + " is too small for this cluster: its quota is " +
+          std::to_string(limit_bytes) + " bytes, but the store holds " +
+          std::to_string(used_bytes) + " bytes, of which " + std::to_string(history_bytes) +
+          " are history; give the server more memory or a larger quota, or "
+          "delete keys and compact first"});
 }
 
 void QuotaMonitor::fill_status(kv::StatusResponse& response) const {

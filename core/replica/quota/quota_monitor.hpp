@@ -7,7 +7,7 @@
 #include "core/replica/base/effects.hpp"
 #include "core/replica/quota/auto_compactor.hpp"
 
-#include <optional>
+#include <expected>
 #include <string>
 
 namespace graftd::replica {
@@ -27,9 +27,9 @@ class QuotaMonitor {
   // shorten the retention. Call it after committed entries were applied.
   void advance(StepContext& ctx);
 
-  // Returns an error if `join` brings an empty data directory whose quota is too small for the
+  // Fails if `join` brings an empty data directory whose quota is too small for the
   // stored data. A member that restarts with its data is never rejected.
-  std::optional<kv::Error> check_join(const kv::JoinRequest& join) const;
+  std::expected<void, kv::Error> admit_join(const kv::JoinRequest& join) const;
 
   // Sets the quota fields of `response`.
   void fill_status(kv::StatusResponse& response) const;

@@ -16,8 +16,8 @@ void ReadService::serve(StepContext& ctx, PendingId pending_id) {
   const bool reads_leases = std::holds_alternative<kv::LeasesRequest>(pending.request);
   if (!state_.is_loaded() || (reads_leases && state_.store().is_revision_open())) {
     pending_.set_phase(pending_id, phase::AwaitingRevision{});
-  } else if (std::optional<kv::Error> error = check_guard(pending)) {
-    responder_.respond(ctx, pending_id, *std::move(error));
+  } else if (auto authorized = authorize(pending); !authorized) {
+    responder_.respond(ctx, pending_id, std::move(authorized).error());
   } else if (responder_.is_batch_full() && !is_paged(pending.request) &&
              kv::estimate_response_bytes(state_.store(), pending.request) >
                  Responder::small_response_bytes_max) {
@@ -90,20 +90,20 @@ void ReadService::renew_early(StepContext& ctx, const raft::ConfirmedReads& read
   propose_renewals(ctx);
 }
 
-std::optional<kv::Error> ReadService::check_guard(const PendingRequest& request) const {
+std::expected<void, kv::Error> ReadService::authorize(const PendingRequest& request) const {
   if (!request.guard) {
-    return std::nullopt;
+    return {};
   }
   if (state_.store().is_stale(*request.guard)) {
-    return stale_auth_error();
+    return std::unexpected(stale_auth_error());
   }
   const auto* keep_alive = std::get_if<kv::KeepAliveRequest>(&request.request);
   const auto* leases = std::get_if<kv::LeasesRequest>(&request.request);
   if ((keep_alive != nullptr && !may_use_lease(request, keep_alive->leases.front())) ||
       (leases != nullptr && !may_use_lease(request, leases->lease))) {
-    return command_error(kv::TxnError::forbidden, state_.store());
+    return std::unexpected(command_error(kv::TxnError::forbidden, state_.store()));
   }
-  return std::nullopt;
+  return {};
 }
 
 kv::Response ReadService::read_key(const kv::GetRequest& get) const {

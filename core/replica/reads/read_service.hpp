@@ -9,7 +9,7 @@
 #include "core/replica/requests/responder.hpp"
 
 #include <deque>
-#include <optional>
+#include <expected>
 #include <vector>
 
 namespace graftd::replica {
@@ -54,7 +54,7 @@ class ReadService {
  private:
   // Serves the keep-alives among `reads` that need not wait for a long apply to reach their index.
   void renew_early(StepContext& ctx, const raft::ConfirmedReads& reads);
-  std::optional<kv::Error> check_guard(const PendingRequest& request) const;
+  std::expected<void, kv::Error> authorize(const PendingRequest& request) const;
   kv::Response read_key(const kv::GetRequest& get) const;
   bool may_use_lease(const PendingRequest& request, LeaseId id) const;
   void renew_leases(StepContext& ctx, PendingId pending_id);

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -16,13 +17,14 @@ namespace {
 constexpr Duration lease_ttl_min = std::chrono::seconds(1);
 constexpr Duration lease_ttl_max = std::chrono::seconds(9'000'000'000);  // As in etcd.
 
-kv::Error limit_error(std::string_view quantity,
-                      std::uint64_t value,
-                      std::uint64_t limit,
-                      std::string_view advice) {
-  return {kv::ErrorCode::bad_request,
-          std::string(quantity) + " is " + std::to_string(value) + ", the limit is " +
-              std::to_string(limit) + "; " + std::string(advice)};
+std::unexpected<kv::Error> limit_error(std::string_view quantity,
+                                       std::uint64_t value,
+                                       std::uint64_t limit,
+                                       std::string_view advice) {
+  return std::unexpected(kv::Error{kv::ErrorCode::bad_request,
+                                   std::string(quantity) + " is " + std::to_string(value) +
+                                       ", the limit is " + std::to_string(limit) + "; " +
+                                       std::string(advice)});
 }
 
 std::string quote_key(std::string_view key) {
@@ -35,39 +37,41 @@ std::string quote_key(std::string_view key) {
 // overlooks a delete that has no upper bound.
 class WriteSet {
  public:
-  // Adds the operations, including nested ones. Returns the first conflict, or nullopt.
-  std::optional<std::string> add(const std::vector<kv::Operation>& operations) {
+  using Result = std::expected<void, std::string>;
+
+  // Adds the operations, including nested ones. The error describes the first conflict.
+  Result insert(const std::vector<kv::Operation>& operations) {
     for (const kv::Operation& operation : operations) {
       if (const auto* del = std::get_if<kv::DeleteRangeOp>(&operation); del && del->range.to) {
         deleted_ranges_.add(del->range);
       }
     }
-    std::optional<std::string> error;
-    for (auto it = operations.begin(); it != operations.end() && !error; ++it) {
+    Result result;
+    for (auto it = operations.begin(); it != operations.end() && result; ++it) {
       if (const auto* nested = std::get_if<kv::NestedTxn>(&*it)) {
-        error = add(nested->nested.front());
+        result = insert(nested->nested.front());
       }
     }
-    for (auto it = operations.begin(); it != operations.end() && !error; ++it) {
+    for (auto it = operations.begin(); it != operations.end() && result; ++it) {
       if (const std::string* key = kv::key_written_by(*it)) {
-        error = check_put(*key);
+        result = validate_put(*key);
         put_keys_.insert(*key);
       }
     }
-    return error;
+    return result;
   }
 
  private:
   // Only one branch of a transaction runs, so both branches may write the same key.
-  std::optional<std::string> add(const kv::Txn& nested) {
+  Result insert(const kv::Txn& nested) {
     std::array<WriteSet, 2> branches;
-    std::optional<std::string> error = branches[0].add(nested.then_ops);
-    if (!error) {
-      error = branches[1].add(nested.else_ops);
+    Result result = branches[0].insert(nested.then_ops);
+    if (result) {
+      result = branches[1].insert(nested.else_ops);
     }
     for (const WriteSet& branch : branches) {
-      if (!error) {
-        error = check_puts(branch.put_keys_);
+      if (result) {
+        result = validate_puts(branch.put_keys_);
       }
     }
     // The smaller set is merged into the larger one, so deep nesting does not multiply the work.
@@ -81,34 +85,35 @@ class WriteSet {
       }
       deleted_ranges_.add(branch.deleted_ranges_);
     }
-    return error;
+    return result;
   }
 
   // Looks up the elements of the smaller set in the larger one.
-  std::optional<std::string> check_puts(const std::set<std::string_view>& keys) const {
+  Result validate_puts(const std::set<std::string_view>& keys) const {
     if (keys.size() <= put_keys_.size() + deleted_ranges_.size()) {
-      std::optional<std::string> error;
-      for (auto key = keys.begin(); key != keys.end() && !error; ++key) {
-        error = check_put(*key);
+      Result result;
+      for (auto key = keys.begin(); key != keys.end() && result; ++key) {
+        result = validate_put(*key);
       }
-      return error;
+      return result;
     }
     for (const std::string_view key : put_keys_) {
       if (keys.contains(key)) {
-        return check_put(key);
+        return validate_put(key);
       }
     }
     const std::optional<std::string_view> deleted = deleted_ranges_.find_any(keys);
-    return deleted ? check_put(*deleted) : std::nullopt;
+    return deleted ? validate_put(*deleted) : Result();
   }
 
-  std::optional<std::string> check_put(std::string_view key) const {
+  Result validate_put(std::string_view key) const {
     if (put_keys_.contains(key)) {
-      return "the transaction puts " + quote_key(key) + " twice";
+      return std::unexpected("the transaction puts " + quote_key(key) + " twice");
     }
-    return deleted_ranges_.contains(key)
-               ? std::optional("the transaction both puts and deletes " + quote_key(key))
-               : std::nullopt;
+    if (deleted_ranges_.contains(key)) {
+      return std::unexpected("the transaction both puts and deletes " + quote_key(key));
+    }
+    return {};
   }
 
   std::set<std::string_view> put_keys_;
@@ -117,16 +122,16 @@ class WriteSet {
 
 }  // namespace
 
-std::optional<kv::Error> AdmissionControl::check(const kv::Request& request,
-                                                 const Load& load) const {
+std::expected<void, kv::Error> AdmissionControl::admit(const kv::Request& request,
+                                                       const Load& load) const {
   const auto* watch = std::get_if<kv::WatchRequest>(&request);
   if (watch != nullptr && watch->is_continuation) {
-    return std::nullopt;
+    return {};
   }
   if (load.requests >= options_.pending_requests_max ||
       load.bytes + kv::approximate_bytes(request) > options_.pending_bytes_max) {
-    return kv::Error{kv::ErrorCode::busy,
-                     "too many pending requests on this server; try again later"};
+    return std::unexpected(kv::Error{kv::ErrorCode::busy,
+                                     "too many pending requests on this server; try again later"});
   }
   if (const auto* put = std::get_if<kv::PutRequest>(&request)) {
     if (put->pairs.size() > options_.txn_ops_max) {
@@ -136,13 +141,13 @@ std::optional<kv::Error> AdmissionControl::check(const kv::Request& request,
                          options_.limit_settings.txn_ops_max.advice(options_.txn_ops_max));
     }
     for (const kv::PutOp& op : put->pairs) {
-      if (std::optional<kv::Error> error = check_size(op.key, op.value.size())) {
-        return error;
+      if (auto valid = validate_size(op.key, op.value.size()); !valid) {
+        return valid;
       }
     }
   }
   if (const auto* txn = std::get_if<kv::TxnRequest>(&request)) {
-    return check_txn(txn->txn);
+    return validate_txn(txn->txn);
   }
   if (const auto* set = std::get_if<kv::SetAuthRequest>(&request);
       set != nullptr && set->record.bytes.size() > request_bytes_ceiling) {
@@ -151,14 +156,14 @@ std::optional<kv::Error> AdmissionControl::check(const kv::Request& request,
                        request_bytes_ceiling,
                        "delete some of them");
   }
-  return std::nullopt;
+  return {};
 }
 
-std::optional<kv::Error> AdmissionControl::check_size(std::string_view key,
-                                                      std::size_t value_bytes) const {
+std::expected<void, kv::Error> AdmissionControl::validate_size(std::string_view key,
+                                                               std::size_t value_bytes) const {
   const std::size_t bytes = key.size() + value_bytes;
   if (bytes <= options_.request_bytes_max) {
-    return std::nullopt;
+    return {};
   }
   return limit_error("the size of the key and the value in bytes",
                      bytes,
@@ -166,7 +171,7 @@ std::optional<kv::Error> AdmissionControl::check_size(std::string_view key,
                      options_.limit_settings.request_bytes_max.advice(options_.request_bytes_max));
 }
 
-std::optional<kv::Error> AdmissionControl::check_txn(const kv::Txn& txn) const {
+std::expected<void, kv::Error> AdmissionControl::validate_txn(const kv::Txn& txn) const {
   const std::size_t own = txn.comparisons.size() + txn.then_ops.size() + txn.else_ops.size();
   if (own > options_.txn_ops_max) {
     return limit_error("the number of comparisons and operations",
@@ -181,43 +186,44 @@ std::optional<kv::Error> AdmissionControl::check_txn(const kv::Txn& txn) const {
                        options_.limit_settings.nested_ops_max.advice(options_.nested_ops_max));
   }
   for (const std::vector<kv::Operation>* operations : {&txn.then_ops, &txn.else_ops}) {
-    if (std::optional<kv::Error> error = check_operations(*operations)) {
-      return error;
+    if (auto valid = validate_operations(*operations); !valid) {
+      return valid;
     }
-    if (std::optional<std::string> error = WriteSet().add(*operations)) {
-      return kv::Error{kv::ErrorCode::duplicate_key, *std::move(error)};
+    if (auto inserted = WriteSet().insert(*operations); !inserted) {
+      return std::unexpected(kv::Error{kv::ErrorCode::duplicate_key, std::move(inserted).error()});
     }
   }
-  return std::nullopt;
+  return {};
 }
 
-std::optional<kv::Error> AdmissionControl::check_operations(
+std::expected<void, kv::Error> AdmissionControl::validate_operations(
     const std::vector<kv::Operation>& operations) const {
   for (const kv::Operation& operation : operations) {
-    if (std::optional<kv::Error> error = check_operation(operation)) {
-      return error;
+    if (auto valid = validate_operation(operation); !valid) {
+      return valid;
     }
   }
-  return std::nullopt;
+  return {};
 }
 
-std::optional<kv::Error> AdmissionControl::check_operation(const kv::Operation& operation) const {
+std::expected<void, kv::Error> AdmissionControl::validate_operation(
+    const kv::Operation& operation) const {
   if (const auto* op = std::get_if<kv::PutOp>(&operation)) {
-    return check_size(op->key, op->value.size());
+    return validate_size(op->key, op->value.size());
   }
   if (const auto* update = std::get_if<kv::UpdateOp>(&operation)) {
-    return check_size(update->key, update->value ? update->value->size() : 0);
+    return validate_size(update->key, update->value ? update->value->size() : 0);
   }
   if (const auto* nested = std::get_if<kv::NestedTxn>(&operation)) {
-    const std::optional<kv::Error> error = check_operations(nested->nested.front().then_ops);
-    return error ? error : check_operations(nested->nested.front().else_ops);
+    const auto valid = validate_operations(nested->nested.front().then_ops);
+    return valid ? validate_operations(nested->nested.front().else_ops) : valid;
   }
   const auto* grant = std::get_if<kv::GrantLeaseOp>(&operation);
   if (grant != nullptr && (grant->ttl < lease_ttl_min || grant->ttl > lease_ttl_max)) {
-    return kv::Error{kv::ErrorCode::bad_request,
-                     "the TTL of a lease must be from 1 s to 285 years"};
+    return std::unexpected(
+        kv::Error{kv::ErrorCode::bad_request, "the TTL of a lease must be from 1 s to 285 years"});
   }
-  return std::nullopt;
+  return {};
 }
 
 }  // namespace graftd::replica

@@ -4,7 +4,7 @@
 #include "core/replica/base/options.hpp"
 
 #include <cstdint>
-#include <optional>
+#include <expected>
 #include <string_view>
 #include <vector>
 
@@ -14,7 +14,7 @@ namespace graftd::replica {
 // or the member is overloaded. It checks local and forwarded requests alike.
 class AdmissionControl {
  public:
-  // The requests that the member is already holding, from which check() decides on overload.
+  // The requests that the member is already holding, from which admit() decides on overload.
   struct Load {
     std::uint64_t requests = 0;  // Pending requests, not counting parked watches.
     std::uint64_t bytes = 0;     // The approximate total size of the pending requests.
@@ -23,19 +23,20 @@ class AdmissionControl {
   // `options` must outlive this object.
   explicit AdmissionControl(const Options& options) : options_(options) {}
 
-  // Returns nullopt if `request` is admitted, and otherwise one of these errors:
+  // Admits `request`, or fails with one of these errors:
   //   busy           `load` leaves no room under the limits on pending requests or their bytes.
   //   bad_request    A key, value, operation count or lease TTL is outside its limits.
   //   duplicate_key  A transaction branch puts a key twice, or both puts and deletes it.
   // A watch is a series of long polls. Those after the first (kv::WatchRequest::is_continuation)
   // are always admitted, so that overload does not break an established watch.
-  std::optional<kv::Error> check(const kv::Request& request, const Load& load) const;
+  std::expected<void, kv::Error> admit(const kv::Request& request, const Load& load) const;
 
  private:
-  std::optional<kv::Error> check_size(std::string_view key, std::size_t value_bytes) const;
-  std::optional<kv::Error> check_txn(const kv::Txn& txn) const;
-  std::optional<kv::Error> check_operations(const std::vector<kv::Operation>& operations) const;
-  std::optional<kv::Error> check_operation(const kv::Operation& operation) const;
+  std::expected<void, kv::Error> validate_size(std::string_view key, std::size_t value_bytes) const;
+  std::expected<void, kv::Error> validate_txn(const kv::Txn& txn) const;
+  std::expected<void, kv::Error> validate_operations(
+      const std::vector<kv::Operation>& operations) const;
+  std::expected<void, kv::Error> validate_operation(const kv::Operation& operation) const;
 
   const Options& options_;
 };

@@ -58,19 +58,19 @@ void SnapshotSender::advance(StepContext& ctx, bool may_start) {
     const auto& [peer, transfer] = *next++;
     if (raft_.state().progress_of(peer) == nullptr) {
       // A transfer must not outlive the leader's replication state for its receiver.
-      finish(ctx,
-             peer,
-             raft_.state().is_leader() ? "the member was removed" : "the leader stepped down");
+      fail(ctx,
+           peer,
+           raft_.state().is_leader() ? "the member was removed" : "the leader stepped down");
     } else if (integrity_.condition() != Condition::intact) {
-      finish(ctx, peer, "this member's state is damaged");
+      fail(ctx, peer, "this member's state is damaged");
     } else if (!is_awaiting(peer)) {
-      finish(ctx, peer, "");
+      succeed(ctx, peer);
     } else if (transfer.reader.is_lost(state_.store())) {
       const NodeId receiver = peer;
-      finish(ctx,
-             receiver,
-             "the history was compacted before the member had received it; if this repeats, the "
-             "member or its network is slower than the writes");
+      fail(ctx,
+           receiver,
+           "the history was compacted before the member had received it; if this repeats, the "
+           "member or its network is slower than the writes");
       backoffs_.erase(receiver);  // Right after a compaction, there is the least to send.
     }
   }
@@ -129,20 +129,22 @@ void SnapshotSender::start(StepContext& ctx, const NodeId& peer) {
   set_target(transfers_.emplace(peer, std::move(started)).first->second, ctx.now.mono);
 }
 
-void SnapshotSender::finish(StepContext& ctx, NodeId peer, const std::string& error) {
-  event::LogLine line = error.empty()
-                            ? snapshot_log_line("info", "sent snapshot", peer)
-                            : snapshot_log_line("warn", "sending snapshot failed", peer, error);
+void SnapshotSender::close(StepContext& ctx, const NodeId& peer, event::LogLine line) {
   line.fields.emplace_back("bytes", std::to_string(transfers_.at(peer).sent_bytes));
   recorder_.record(ctx, std::move(line));
   state_.store().close_view(peer);
   transfers_.erase(peer);
-  if (error.empty()) {
-    integrity_.on_snapshot_sent(peer);
-    catching_up_.insert(std::move(peer));
-    return;
-  }
-  Backoff& backoff = backoffs_[peer];
+}
+
+void SnapshotSender::succeed(StepContext& ctx, NodeId peer) {
+  close(ctx, peer, snapshot_log_line("info", "sent snapshot", peer));
+  integrity_.on_snapshot_sent(peer);
+  catching_up_.insert(std::move(peer));
+}
+
+void SnapshotSender::fail(StepContext& ctx, NodeId peer, const std::string& error) {
+  close(ctx, peer, snapshot_log_line("warn", "sending snapshot failed", peer, error));
+  Backoff& backoff = backoffs_[std::move(peer)];
   backoff.until = ctx.now.mono + backoff.next_delay;
   backoff.next_delay = std::clamp(4 * backoff.next_delay,
                                   4 * options_.election_timeout,
@@ -234,7 +236,7 @@ void SnapshotSender::on_loaded(StepContext& ctx, const ValuesLoaded& loaded) {
   }
   auto& [peer, transfer] = *found;
   if (loaded.has_failed || integrity_.condition() != Condition::intact) {
-    return finish(ctx, peer, "this member's state is damaged");
+    return fail(ctx, peer, "this member's state is damaged");
   }
   auto next = loaded.load->values.begin();
   for (kv::Value* value : values_of(transfer.next)) {
@@ -280,10 +282,10 @@ void SnapshotSender::on_snapshot_reply(StepContext& ctx,
   }
   Transfer& transfer = found->second;
   if (reply.match.value > 0) {
-    finish(ctx, message.from, "");
+    succeed(ctx, message.from);
   } else if (reply.next_chunk == 0) {
     // The member has lost the earlier chunks, so advance() starts over with a fresh view.
-    finish(ctx, message.from, "the member restarted or rejected the snapshot; see its log");
+    fail(ctx, message.from, "the member restarted or rejected the snapshot; see its log");
   } else {
     // Only a reply with a match index acknowledges the last chunk.
     while (transfer.acknowledged < reply.next_chunk && !transfer.unacknowledged.empty() &&

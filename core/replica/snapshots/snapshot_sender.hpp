@@ -121,8 +121,10 @@ class SnapshotSender {
   };
 
   void start(StepContext& ctx, const NodeId& peer);
-  // Ends the transfer to `peer`, which has succeeded if `error` is empty.
-  void finish(StepContext& ctx, NodeId peer, const std::string& error);
+  // These end the transfer to `peer`.
+  void succeed(StepContext& ctx, NodeId peer);
+  void fail(StepContext& ctx, NodeId peer, const std::string& error);
+  void close(StepContext& ctx, const NodeId& peer, event::LogLine line);
   void detect_loss(StepContext& ctx, const NodeId& peer, Transfer& transfer);
   void set_target(Transfer& transfer, Instant now);
   bool is_vouched_for(const Transfer& transfer, Instant now);
