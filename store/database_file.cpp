@@ -88,8 +88,8 @@ void check_cluster_version(const DataDirectory& directory,
 }
 
 void check_page_integrity(Database& database) {
-  if (const auto problem = database.quick_check()) {
-    throw CorruptionError(*problem);
+  if (const auto intact = database.verify_pages(); !intact) {
+    throw CorruptionError(intact.error());
   }
 }
 

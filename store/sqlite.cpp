@@ -210,12 +210,15 @@ std::int64_t Database::query_integer(const std::string& sql) {
   return statement.step() ? static_cast<std::int64_t>(statement.integer(0)) : 0;
 }
 
-std::optional<std::string> Database::quick_check() {
+std::expected<void, std::string> Database::verify_pages() {
   const std::string result = query_text("PRAGMA quick_check(1)");
-  if (result != "ok" && has_failed_read(handle())) {
+  if (result == "ok") {
+    return {};
+  }
+  if (has_failed_read(handle())) {
     throw_sqlite_error(handle(), SQLITE_IOERR_CORRUPTFS);
   }
-  return result == "ok" ? std::nullopt : std::optional(result);
+  return std::unexpected(result);
 }
 
 // Closing a second descriptor of the file would release SQLite's lock.

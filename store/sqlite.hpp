@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <expected>
 #include <memory>
 #include <optional>
 #include <stdexcept>
@@ -161,9 +162,9 @@ class Database {
   // Copies the WAL into the database file, fsyncs it, and truncates the WAL to zero bytes.
   void checkpoint_and_truncate_wal();
 
-  // Checks the structure of all pages with PRAGMA quick_check. Returns a description of the first
-  // problem, or nullopt if there is none. It does not detect altered row contents.
-  std::optional<std::string> quick_check();
+  // Checks the structure of all pages with PRAGMA quick_check. The error describes the first
+  // problem. It does not detect altered row contents.
+  std::expected<void, std::string> verify_pages();
 
   // Returns the first 100 bytes of the database file, or zeros where they cannot be read.
   std::string read_header();

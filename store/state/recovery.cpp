@@ -12,6 +12,7 @@
 
 #include <fmt/format.h>
 
+#include <expected>
 #include <future>
 #include <optional>
 #include <string>
@@ -161,9 +162,9 @@ std::uint64_t estimate_memory(VerifiedState& state) {
 
 // Replays all blocks, and returns the result of SQLite's quick_check. In a large database, a second
 // thread reads ahead and runs the check.
-std::optional<std::string> load_blocks(VerifiedState& state,
-                                       LoadProgress& progress,
-                                       std::uint64_t memory_max) {
+std::expected<void, std::string> replay_blocks(VerifiedState& state,
+                                               LoadProgress& progress,
+                                               std::uint64_t memory_max) {
   const std::uint64_t generation = state.row.generation;
   Statement& query = state.statements.read_blocks.bind(generation, std::uint64_t{0});
   BlockBatch batch = read_block_batch(query, generation);
@@ -184,9 +185,9 @@ std::optional<std::string> load_blocks(VerifiedState& state,
     load_batch(next);
     batch = next.get();
   }
-  auto page_error = std::async(policy, [&] { return state.database.quick_check(); });
-  load_batch(page_error);
-  return page_error.get();
+  auto page_check = std::async(policy, [&] { return state.database.verify_pages(); });
+  load_batch(page_check);
+  return page_check.get();
 }
 
 void finish_loading(VerifiedState& state) {
@@ -211,11 +212,11 @@ void check_state_hash(const VerifiedState& state) {
 
 void load_contents(VerifiedState& state, LoadProgress& progress, std::uint64_t memory_max) {
   read_records(state);
-  const std::optional<std::string> page_error = load_blocks(state, progress, memory_max);
+  const auto intact_pages = replay_blocks(state, progress, memory_max);
   finish_loading(state);
   check_state_hash(state);
-  if (page_error) {
-    throw CorruptionError(*page_error);
+  if (!intact_pages) {
+    throw CorruptionError(intact_pages.error());
   }
 }
 

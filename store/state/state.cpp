@@ -93,30 +93,33 @@ StateStore open_with_retries(DataDirectory& directory,
   }
 }
 
+[[noreturn]] void roll_back_and_throw(StoredSnapshot& stored, const DamageError& error) {
+  stored.files.roll_back();
+  if (error.damage.fault == integrity::Fault::state_file) {
+    stored.current.reset();
+  }
+  throw error;
+}
+
 // Turns all damage into a DamageError, and aborts the process after any other failure.
 template <class Action>
 auto guarded(StoredSnapshot& stored, const Action& action) {
   const std::string path = stored.directory.path_of("state.db");
-  std::optional<DamageError> damage;
   try {
     return action();
   } catch (const DamageError& error) {
-    damage = error;
+    roll_back_and_throw(stored, error);
   } catch (const values::DamagedValueError& error) {
-    damage.emplace(integrity::Fault::values, error.what());
+    roll_back_and_throw(stored, DamageError(integrity::Fault::values, error.what()));
   } catch (const std::runtime_error& error) {
     const auto* sqlite = dynamic_cast<const SqliteError*>(&error);
     if (sqlite != nullptr ? !sqlite->suggests_damage()
                           : dynamic_cast<const CorruptionError*>(&error) == nullptr) {
       abort_on_failed_write(path, error);
     }
-    damage.emplace(integrity::Fault::state_file, path + " is damaged: " + error.what());
+    roll_back_and_throw(
+        stored, DamageError(integrity::Fault::state_file, path + " is damaged: " + error.what()));
   }
-  stored.files.roll_back();
-  if (damage->damage.fault == integrity::Fault::state_file) {
-    stored.current.reset();
-  }
-  throw *damage;
 }
 
 }  // namespace

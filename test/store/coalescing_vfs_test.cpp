@@ -61,7 +61,7 @@ TEST_CASE(
   }
   Database plain(scratch / "db", Journal::wal);
   CHECK(plain.query_integer("SELECT sum(n) FROM t") == 50 * 51 / 2);
-  CHECK_FALSE(plain.quick_check());
+  CHECK(plain.verify_pages());
 }
 
 }  // namespace graftd::test
