@@ -239,21 +239,21 @@ void DataDirectory::open_or_create() {
 
 // A failed chmod is only a warning: a volume may belong to another user and be accessible through a
 // group (fsGroup in Kubernetes), and the node has no other place for its data.
-std::string DataDirectory::restrict_permissions() {
+std::expected<void, std::string> DataDirectory::restrict_permissions() {
   struct stat info{};
 
   if (fstat(directory_.get(), &info) != 0) {
     throw_io_error(path_, errno);
   }
   if ((info.st_mode & 077) == 0 || fchmod(directory_.get(), 0700) == 0) {
-    return "";
+    return {};
   }
-  return fmt::format(
+  return std::unexpected(fmt::format(
       "cannot restrict the permissions of {} ({}), so anyone with access to that directory may be "
       "able to read or damage the data; its files are accessible only to {}",
       path_,
       errno_message(errno),
-      current_user());
+      current_user()));
 }
 
 std::uint64_t DataDirectory::free_bytes() const {

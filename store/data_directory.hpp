@@ -5,6 +5,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <expected>
 #include <memory>
 #include <optional>
 #include <stdexcept>
@@ -116,9 +117,8 @@ class DataDirectory {
   // open, because closing a file releases the process's POSIX locks on it.
   void check_format() const;
 
-  // Sets the directory's mode to 0700. If that fails, returns a warning for the operator, and
-  // otherwise an empty string.
-  std::string restrict_permissions();
+  // Sets the directory's mode to 0700. The error is a warning for the operator.
+  std::expected<void, std::string> restrict_permissions();
 
   // Returns the progress of the thread that is loading the databases.
   LoadProgress& load_progress() const { return load_progress_; }

@@ -106,7 +106,7 @@ TEST_CASE("a group-writable volume owned by root is used with a warning") {
     }
     DataDirectory directory(volume);
     directory.replace("identity", "bytes");
-    throw std::runtime_error(directory.restrict_permissions());
+    throw std::runtime_error(directory.restrict_permissions().error_or(""));
   });
   CHECK(child.stderr_text.starts_with("cannot restrict the permissions of " + volume));
   CHECK(mode_of(volume) == 02775);
@@ -194,7 +194,7 @@ TEST_CASE("an existing directory is made private only on request") {
   chmod((scratch / "data").c_str(), 0777);
   DataDirectory directory(scratch / "data");
   CHECK(mode_of(scratch / "data") == 0777);
-  CHECK(directory.restrict_permissions().empty());
+  CHECK(directory.restrict_permissions());
   CHECK(mode_of(scratch / "data") == 0700);
 }
 
