@@ -1,12 +1,12 @@
 #include "store/data_directory.hpp"
 
+#include "core/text/number.hpp"
 #include "store/file.hpp"
 
 #include <fmt/format.h>
 
 #include <arpa/inet.h>
 #include <cerrno>
-#include <charconv>
 #include <cstdlib>
 #include <cstring>
 #include <fcntl.h>
@@ -198,9 +198,8 @@ void DataDirectory::check_format() const {
     }
   };
   if (const std::string text = read_header(*this, "identity"); text.starts_with(format_prefix)) {
-    std::int64_t format = 0;
-    std::from_chars(text.data() + format_prefix.size(), text.data() + text.size(), format);
-    check("identity", format);
+    std::string_view rest = std::string_view(text).substr(format_prefix.size());
+    check("identity", take_number<std::int64_t>(rest).value_or(0));
   }
   for (const char* name : {"raft.db", "raft2.db", "state.db"}) {
     // https://www.sqlite.org/fileformat2.html#user_version_number

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "core/text/ascii.hpp"
+#include "core/text/number.hpp"
 
 #include <string_view>
 
@@ -19,11 +19,10 @@ constexpr int bcrypt_cost_max = 14;
 inline bool is_supported_bcrypt(std::string_view hash) {
   const bool has_version =
       hash.starts_with("$2a$") || hash.starts_with("$2b$") || hash.starts_with("$2y$");
-  if (!has_version || hash.size() != 60 || !is_digit(hash[4]) || !is_digit(hash[5]) ||
-      hash[6] != '$') {
+  if (!has_version || hash.size() != 60 || hash[6] != '$') {
     return false;
   }
-  const int cost = 10 * (hash[4] - '0') + (hash[5] - '0');
+  const int cost = parse_number<int>(hash.substr(4, 2)).value_or(0);
   return cost >= bcrypt_cost_min && cost <= bcrypt_cost_max;
 }
 

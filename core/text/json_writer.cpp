@@ -10,14 +10,19 @@ namespace graftd {
 
 namespace {
 
-constexpr const char* lower_digits = "0123456789abcdef";
-constexpr const char* upper_digits = "0123456789ABCDEF";
-
 template <class Number>
 void append_digits(std::string& out, Number value) {
   std::array<char, 32> digits;
   const auto end = std::to_chars(digits.data(), digits.data() + digits.size(), value).ptr;
   out.append(digits.data(), end);
+}
+
+// Appends `value` as exactly `width` lowercase hexadecimal digits, which must suffice.
+void append_hex_digits(std::string& out, std::uint64_t value, std::size_t width) {
+  std::array<char, 16> digits;
+  const auto end = std::to_chars(digits.data(), digits.data() + digits.size(), value, 16).ptr;
+  const auto size = static_cast<std::size_t>(end - digits.data());
+  out.append(width - size, '0').append(digits.data(), size);
 }
 
 // One decoded UTF-8 character. The default value stands for a single invalid byte.
@@ -92,15 +97,13 @@ constexpr auto needs_no_escape = [](char c) {
   return c >= ' ' && c <= '~' && c != '"' && c != '\\';
 };
 
-void append_utf16_escape(std::string& out, std::uint32_t unit, const char* digits) {
+void append_utf16_escape(std::string& out, std::uint32_t unit) {
   out += "\\u";
-  for (int shift = 12; shift >= 0; shift -= 4) {
-    out += digits[(unit >> shift) & 0xfU];
-  }
+  append_hex_digits(out, unit, 4);
 }
 
 // Appends the JSON escape of a code point, using a surrogate pair above U+FFFF.
-void append_escaped(std::string& out, std::uint32_t code, const char* digits) {
+void append_escaped(std::string& out, std::uint32_t code) {
   if (code == '"' || code == '\\') {
     out += '\\';
     out += static_cast<char>(code);
@@ -109,10 +112,10 @@ void append_escaped(std::string& out, std::uint32_t code, const char* digits) {
   } else if (code == '\t') {
     out += "\\t";
   } else if (code < 0x10000) {
-    append_utf16_escape(out, code, digits);
+    append_utf16_escape(out, code);
   } else {
-    append_utf16_escape(out, 0xd800 + ((code - 0x10000) >> 10), digits);
-    append_utf16_escape(out, 0xdc00 + ((code - 0x10000) & 0x3ffU), digits);
+    append_utf16_escape(out, 0xd800 + ((code - 0x10000) >> 10));
+    append_utf16_escape(out, 0xdc00 + ((code - 0x10000) & 0x3ffU));
   }
 }
 
@@ -139,9 +142,10 @@ struct JsonCharacter {
   std::uint8_t size = 0;
 };
 
-// Returns the \u escape of `code`, which must be below U+10000.
+// Returns the \u escape of `code`, which must be below U+10000. Its digits are uppercase, which
+// std::to_chars cannot write.
 constexpr JsonCharacter unicode_escape(std::uint32_t code) {
-  const auto digit = [code](unsigned shift) { return upper_digits[(code >> shift) & 0xfU]; };
+  const auto digit = [code](unsigned shift) { return "0123456789ABCDEF"[(code >> shift) & 0xfU]; };
   return {{'\\', 'u', digit(12), digit(8), digit(4), digit(0)}, 6};
 }
 
@@ -171,11 +175,7 @@ void append_number(std::string& out, double value) {
   append_digits(out, std::isfinite(value) ? value : 0.0);
 }
 
-void append_hex(std::string& out, std::uint64_t value) {
-  for (int shift = 60; shift >= 0; shift -= 4) {
-    out += lower_digits[(value >> shift) & 0xfU];
-  }
-}
+void append_hex(std::string& out, std::uint64_t value) { append_hex_digits(out, value, 16); }
 
 std::string escape_controls(std::string_view text) {
   const auto is_printable = [](char c) { return c >= ' ' && c <= '~'; };
@@ -183,10 +183,10 @@ std::string escape_controls(std::string_view text) {
   out.reserve(text.size());
   append_runs(out, text, is_printable, [&](const Character& character, std::string_view bytes) {
     if (!character.valid) {
-      const auto byte = static_cast<unsigned char>(bytes.front());
-      out += {'\\', 'x', lower_digits[byte >> 4U], lower_digits[byte & 0xfU]};
+      out += "\\x";
+      append_hex_digits(out, static_cast<unsigned char>(bytes.front()), 2);
     } else if (is_control(character.code)) {
-      append_escaped(out, character.code, lower_digits);
+      append_escaped(out, character.code);
     } else {
       out += bytes;
     }
@@ -232,7 +232,7 @@ bool append_json_string(std::string& out, std::string_view text) {
 void append_ascii_json_string(std::string& out, std::string_view text) {
   out += '"';
   append_runs(out, text, needs_no_escape, [&](const Character& character, std::string_view) {
-    append_escaped(out, character.code, lower_digits);
+    append_escaped(out, character.code);
   });
   out += '"';
 }

@@ -1,9 +1,9 @@
 #include "core/time/timestamp.hpp"
 
 #include "core/text/ascii.hpp"
+#include "core/text/number.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <chrono>
 #include <limits>
 
@@ -11,15 +11,6 @@ namespace graftd {
 namespace {
 
 constexpr std::int64_t ns_per_s = 1'000'000'000;
-
-std::optional<std::int64_t> parse_number(std::string_view text) {
-  std::int64_t value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (error != std::errc() || end != text.data() + text.size() || text.empty()) {
-    return std::nullopt;
-  }
-  return value;
-}
 
 // Returns `count` units in nanoseconds, or nullopt on overflow. Requires: `count` is not negative.
 std::optional<std::int64_t> scale_to_ns(std::int64_t count, std::int64_t ns_per_unit) {
@@ -30,13 +21,13 @@ std::optional<std::int64_t> scale_to_ns(std::int64_t count, std::int64_t ns_per_
 }
 
 std::optional<std::int64_t> parse_epoch_digits(std::string_view text) {
-  const std::optional<std::int64_t> value = parse_number(text);
+  const auto value = parse_number<std::int64_t>(text);
   if (!value) {
     return std::nullopt;
   }
   switch (text.size()) {
     case 19:
-      return value;
+      return *value;
     case 16:
       return scale_to_ns(*value, 1'000);
     case 13:
@@ -54,14 +45,8 @@ int digits_at(std::string_view text, std::size_t pos, std::size_t count) {
   if (pos + count > text.size()) {
     return -1;
   }
-  int value = 0;
-  for (const char c : text.substr(pos, count)) {
-    if (!is_digit(c)) {
-      return -1;
-    }
-    value = value * 10 + (c - '0');
-  }
-  return value;
+  const auto value = parse_number<std::uint16_t>(text.substr(pos, count));
+  return value ? *value : -1;
 }
 
 std::optional<std::chrono::minutes> consume_utc_offset(std::string_view& text) {

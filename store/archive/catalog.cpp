@@ -1,5 +1,6 @@
 #include "store/archive/catalog.hpp"
 
+#include "core/text/number.hpp"
 #include "core/time/time_format.hpp"
 #include "core/time/timestamp.hpp"
 
@@ -7,7 +8,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <deque>
 #include <filesystem>
 #include <map>
@@ -21,9 +21,7 @@ constexpr std::size_t id_digits = 8;
 
 // Returns the number at the beginning of `text`, or 0.
 std::uint64_t leading_number(std::string_view text) {
-  std::uint64_t number = 0;
-  std::from_chars(text.data(), text.data() + text.size(), number);
-  return number;
+  return take_number<std::uint64_t>(text).value_or(0);
 }
 
 void add_generation(const std::filesystem::path& directory, std::vector<ArchiveFile>& files) {

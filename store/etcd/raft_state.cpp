@@ -1,5 +1,6 @@
 #include "store/etcd/raft_state.hpp"
 
+#include "core/text/number.hpp"
 #include "store/data_directory.hpp"
 #include "store/files/read_file.hpp"
 
@@ -7,7 +8,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <filesystem>
 #include <system_error>
 #include <utility>
@@ -27,9 +27,7 @@ void check_member_count(std::size_t count) {
 }
 
 std::uint64_t parse_hex(std::string_view text) {
-  std::uint64_t number = 0;
-  std::from_chars(text.data(), text.data() + text.size(), number, 16);
-  return number;
+  return take_number<std::uint64_t>(text, 16).value_or(0);
 }
 
 // Returns null if there is no such value.

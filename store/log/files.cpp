@@ -3,6 +3,7 @@
 #include "core/base/bytes.hpp"
 #include "core/base/ensure.hpp"
 #include "core/cluster/entry.hpp"
+#include "core/text/number.hpp"
 #include "store/coalescing_vfs.hpp"
 #include "store/data_directory.hpp"
 #include "store/database_file.hpp"
@@ -12,7 +13,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <exception>
 #include <limits>
 #include <string>
@@ -441,15 +441,6 @@ std::string identity_file_header() {
   return fmt::format("{}{}; do not edit\n", format_prefix, format_version);
 }
 
-std::optional<std::uint64_t> parse_uint64(std::string_view text) {
-  std::uint64_t value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (error != std::errc() || end != text.data() + text.size()) {
-    return std::nullopt;
-  }
-  return value;
-}
-
 // Removes the line "name value\n" from the front of `input` and returns the value. Returns an empty
 // view if `input` does not begin with that field.
 std::string_view consume_field(std::string_view& input, const std::string& name) {
@@ -460,6 +451,11 @@ std::string_view consume_field(std::string_view& input, const std::string& name)
   const std::string_view value = input.substr(0, end).substr(name.size() + 1);
   input.remove_prefix(end + 1);
   return value;
+}
+
+std::optional<std::uint64_t> consume_number(std::string_view& input, const std::string& name) {
+  const auto number = parse_number<std::uint64_t>(consume_field(input, name));
+  return number ? std::optional(*number) : std::nullopt;
 }
 
 }  // namespace
@@ -491,16 +487,15 @@ std::optional<IdentityFile> decode_identity_file(std::string_view bytes) {
   std::string_view input = bytes.substr(header.size());
   const std::string_view cluster = consume_field(input, "cluster");
   const std::string_view node = consume_field(input, "node");
-  const auto storage_id = parse_uint64(consume_field(input, "directory"));
-  const auto incarnation = parse_uint64(consume_field(input, "incarnation"));
-  const auto segment = parse_uint64(consume_field(input, "segment"));
-  const auto writes = parse_uint64(consume_field(input, "writes"));
-  const auto clean_shutdown = parse_uint64(consume_field(input, "stopped"));
+  const auto storage_id = consume_number(input, "directory");
+  const auto incarnation = consume_number(input, "incarnation");
+  const auto segment = consume_number(input, "segment");
+  const auto writes = consume_number(input, "writes");
+  const auto clean_shutdown = consume_number(input, "stopped");
   const bool has_rows_digest = input.starts_with("rows ");
-  const auto rows_digest =
-      has_rows_digest ? parse_uint64(consume_field(input, "rows")) : std::nullopt;
+  const auto rows_digest = has_rows_digest ? consume_number(input, "rows") : std::nullopt;
   const Digest checksum = digest_of(bytes.substr(0, bytes.size() - input.size()));
-  const auto stored_checksum = parse_uint64(consume_field(input, "sum"));
+  const auto stored_checksum = consume_number(input, "sum");
   if (!storage_id || !incarnation || !segment || !writes || !clean_shutdown ||
       has_rows_digest != rows_digest.has_value() || stored_checksum != checksum.value ||
       !input.empty()) {

@@ -1,12 +1,12 @@
 #include "store/state/value_files.hpp"
 
 #include "core/base/ensure.hpp"
+#include "core/text/number.hpp"
 #include "store/values/file_cell.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <functional>
 #include <tuple>
 
@@ -32,8 +32,7 @@ auto references_at(std::deque<Reference>& references, std::uint64_t offset) {
 // Returns 0 unless `name` is that of a value file.
 std::uint64_t value_file_number(std::string_view name) {
   const std::string_view digits = name.substr(std::min(name.size(), value_file_prefix.size()));
-  std::uint64_t number = 0;
-  std::from_chars(digits.begin(), digits.end(), number);
+  const std::uint64_t number = parse_number<std::uint64_t>(digits).value_or(0);
   return name == value_file_name(number) ? number : 0;
 }
 

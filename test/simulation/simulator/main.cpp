@@ -1,3 +1,4 @@
+#include "core/text/number.hpp"
 #include "test/simulation/simulator/formation/simulation.hpp"
 #include "test/simulation/simulator/search/run_file.hpp"
 #include "test/simulation/simulator/search/simulation.hpp"
@@ -419,13 +420,14 @@ int run_program(int argc, char** argv) {
     return run_seed(arguments, arguments.seed).failed ? 1 : 0;
   }
   const std::size_t dots = arguments.seeds.find("..");
-  if (dots == std::string::npos) {
+  const auto first = parse_number<std::uint64_t>(arguments.seeds.substr(0, dots));
+  const auto last = parse_number<std::uint64_t>(
+      dots == std::string::npos ? "" : arguments.seeds.substr(dots + 2));
+  if (!first || !last) {
     std::fprintf(stderr, "--seeds must be FIRST..LAST, for example 1..1000\n");
     return 2;
   }
-  return run_range(arguments,
-                   std::stoull(arguments.seeds.substr(0, dots)),
-                   std::stoull(arguments.seeds.substr(dots + 2)));
+  return run_range(arguments, *first, *last);
 }
 
 }  // namespace

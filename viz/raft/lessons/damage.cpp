@@ -2,6 +2,7 @@
 
 #include "core/base/to_size.hpp"
 #include "core/replica/requests/request_tracer.hpp"
+#include "core/text/list_text.hpp"
 #include "viz/json_value.hpp"
 #include "viz/raft/lessons/wording.hpp"
 
@@ -87,7 +88,7 @@ void DamageFinder::find_lost_entries(const Leader& leader, Index from) {
                           "@ ha[s|ve] been elected in term {0} without the committed {1} {2}.",
                           leader.term.value,
                           entries.size() == 1 ? "entry" : "entries",
-                          list_names(names));
+                          list_text(names));
   report({leader.id.text}, sentence, std::move(entries));
 }
 

@@ -1,5 +1,7 @@
 #include "viz/raft/lessons/goal.hpp"
 
+#include "core/text/ascii.hpp"
+#include "core/text/number.hpp"
 #include "viz/json_value.hpp"
 #include "viz/raft/check/property.hpp"
 #include "viz/raft/lessons/line_error.hpp"
@@ -9,8 +11,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
-#include <charconv>
 
 namespace graftd::lessons {
 
@@ -117,10 +117,9 @@ std::string_view take_until(std::string_view& text, std::string_view separator) 
 
 // Returns the title of the invariant that `name` spells in any case.
 std::string find_invariant(std::string_view name, std::size_t line) {
-  const auto lower = [](unsigned char c) { return std::tolower(c); };
   std::vector<std::string> titles;
   for (const viz::check::Property& property : viz::check::all_properties()) {
-    if (std::ranges::equal(property.title, name, {}, lower, lower)) {
+    if (to_lower(property.title) == to_lower(std::string(name))) {
       return property.title;
     }
     titles.push_back(property.title);
@@ -145,7 +144,7 @@ Condition::Condition(const scenarios::Line& line) : line_(line) {
     if (first == "no" || first == "No") {
       count_ = 0;
     } else if (is_number(first) && first.size() == 1) {
-      std::from_chars(first.data(), first.data() + 1, count_);
+      count_ = *graftd::parse_number<std::uint64_t>(first);
     } else if (first != "a" && first != "A") {
       throw LineError(line.number,
                       "a goal begins with the name of a server, or with words such as \"a "

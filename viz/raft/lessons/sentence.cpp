@@ -1,5 +1,7 @@
 #include "viz/raft/lessons/sentence.hpp"
 
+#include "core/text/list_text.hpp"
+
 namespace graftd::lessons {
 
 Sentence::Form Sentence::make_form(std::string_view pattern,
@@ -25,18 +27,7 @@ Sentence::Form Sentence::make_form(std::string_view pattern,
 
 std::string Sentence::text(std::span<const std::string> names) const {
   const Form& form = names.size() == 1 ? singular_ : plural_;
-  return form.before_name + list_names(names) + form.after_name;
-}
-
-std::string list_names(std::span<const std::string> names) {
-  std::string text;
-  for (std::size_t i = 0; i < names.size(); ++i) {
-    if (i > 0) {
-      text += i + 1 == names.size() ? " and " : ", ";
-    }
-    text += names[i];
-  }
-  return text;
+  return form.before_name + list_text(names) + form.after_name;
 }
 
 }  // namespace graftd::lessons

@@ -44,7 +44,4 @@ class Sentence {
   Form plural_;
 };
 
-// Returns "S1", "S1 and S2", or "S1, S2 and S3".
-std::string list_names(std::span<const std::string> names);
-
 }  // namespace graftd::lessons

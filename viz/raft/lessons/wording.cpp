@@ -2,6 +2,7 @@
 
 #include "core/base/overloaded.hpp"
 #include "core/replica/requests/request_tracer.hpp"
+#include "core/text/list_text.hpp"
 #include "viz/raft/sim/describe.hpp"
 
 #include <fmt/format.h>
@@ -28,7 +29,7 @@ std::string list_servers(const std::vector<NodeId>& ids) {
   for (const NodeId& id : ids) {
     names.push_back(id.text);
   }
-  return list_names(names);
+  return list_text(names);
 }
 
 std::string index_range(Index first, Index last) {

@@ -1,11 +1,12 @@
 #include "viz/raft/scenarios/arguments.hpp"
 
+#include "core/text/number.hpp"
+
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <algorithm>
 #include <cctype>
-#include <charconv>
 #include <sstream>
 
 namespace graftd::scenarios {
@@ -19,15 +20,14 @@ constexpr std::uint64_t milliseconds_max = 1'000'000'000'000;
 }  // namespace
 
 std::uint64_t parse_number(std::string_view word) {
-  std::uint64_t number = 0;
-  const auto [end, error] = std::from_chars(word.data(), word.data() + word.size(), number);
-  if (error == std::errc::result_out_of_range) {
+  const auto number = graftd::parse_number<std::uint64_t>(word);
+  if (!number && number.error() == std::errc::result_out_of_range) {
     throw CommandError(fmt::format("{} is too large; write a smaller number", word));
   }
-  if (error != std::errc() || end != word.data() + word.size()) {
+  if (!number) {
     throw CommandError(fmt::format("\"{}\" is not a number; write only digits", word));
   }
-  return number;
+  return *number;
 }
 
 NodeId parse_name(std::string_view word) {

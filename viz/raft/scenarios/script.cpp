@@ -2,6 +2,9 @@
 
 #include "net/encoding/text.hpp"
 
+#include <boost/algorithm/string/trim.hpp>
+
+#include <sstream>
 #include <utility>
 
 namespace graftd::scenarios {
@@ -14,31 +17,19 @@ bool is_prose(std::string_view line) {
          line.substr(0, line.find(' ')).ends_with(':');
 }
 
-std::string_view take_line(std::string_view& text) {
-  const std::size_t end = text.find('\n');
-  const std::string_view line = text.substr(0, end);
-  text.remove_prefix(end == std::string_view::npos ? text.size() : end + 1);
-  return line;
-}
-
 }  // namespace
 
 std::string_view trim(std::string_view text) {
-  constexpr std::string_view space = " \t\r";
-  const std::size_t first = text.find_first_not_of(space);
-  if (first == std::string_view::npos) {
-    return {};
-  }
-  return text.substr(first, text.find_last_not_of(space) + 1 - first);
+  return boost::trim_copy_if(text, [](char c) { return c == ' ' || c == '\t' || c == '\r'; });
 }
 
 Script parse_script(std::string_view text) {
-  text = net::skip_byte_order_mark(text);
+  std::istringstream in{std::string(net::skip_byte_order_mark(text))};
   Script script;
   Block block;
   bool is_in_output = false;
-  for (std::size_t number = 1; !text.empty(); ++number) {
-    const std::string_view raw_line = take_line(text);
+  std::string raw_line;
+  for (std::size_t number = 1; std::getline(in, raw_line); ++number) {
     const std::string line(trim(raw_line));
     if (line.empty() && !block.commands.empty()) {
       script.push_back(std::exchange(block, {}));
@@ -46,7 +37,7 @@ Script parse_script(std::string_view text) {
     }
     block.last_line = number;
     if (is_in_output) {
-      block.expected += std::string(raw_line) + "\n";
+      block.expected += raw_line + "\n";
     } else if (line == "---" && !block.commands.empty()) {
       is_in_output = true;
     } else if (is_prose(line)) {

@@ -5,6 +5,9 @@
 #include "core/replica/base/payloads.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <ranges>
 
 namespace graftd::sim {
 
@@ -13,11 +16,7 @@ namespace {
 std::string format_number(Index index) { return std::to_string(index.value); }
 
 std::string join_ids(const std::vector<NodeId>& ids) {
-  std::string text;
-  for (const NodeId& id : ids) {
-    text += (text.empty() ? "" : ",") + id.text;
-  }
-  return text;
+  return fmt::to_string(fmt::join(ids | std::views::transform(&NodeId::text), ","));
 }
 
 // All other events are not traced. Messages are traced where they are sent and delivered.
@@ -392,14 +391,14 @@ std::string describe(const Entry& entry) {
 }
 
 std::string describe(const Configuration& configuration) {
-  std::string text;
+  std::vector<std::string> names;
   for (const auto& [id, member] : configuration.members) {
-    text += (text.empty() ? "" : ",") + id.text;
+    names.push_back(id.text);
     if (member.role == MemberRole::learner) {
-      text += member.auto_promote ? "(learner, to be promoted)" : "(learner)";
+      names.back() += member.auto_promote ? "(learner, to be promoted)" : "(learner)";
     }
   }
-  return text.empty() ? "none" : text;
+  return names.empty() ? "none" : fmt::to_string(fmt::join(names, ","));
 }
 
 std::string describe(const raft::Message& message) {

@@ -1,11 +1,12 @@
 #include "test/simulation/simulator/cluster/node.hpp"
 
+#include "core/text/ascii.hpp"
+#include "core/text/number.hpp"
 #include "viz/raft/sim/violation.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <string>
-#include <system_error>
+#include <string_view>
 #include <utility>
 
 namespace graftd::sim {
@@ -283,15 +284,10 @@ void Node::on_timer(std::uint64_t generation, Duration due) {
 }
 
 std::size_t node_index_of(const NodeId& id) {
-  std::size_t node_index = 0;
-  const char* end = id.text.data() + id.text.size();
-  const char* digits =
-      std::find_if(id.text.data(), end, [](char c) { return c >= '0' && c <= '9'; });
-  const auto [parsed_end, error] = std::from_chars(digits, end, node_index);
-  require(error == std::errc{} && parsed_end == end, "a node ID ends with the node's index", [&] {
-    return id.text;
-  });
-  return node_index;
+  const std::string_view digits(std::ranges::find_if(id.text, is_digit), id.text.end());
+  const auto node_index = parse_number<std::size_t>(digits);
+  require(node_index.has_value(), "a node ID ends with the node's index", [&] { return id.text; });
+  return *node_index;
 }
 
 }  // namespace graftd::sim

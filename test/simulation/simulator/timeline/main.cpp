@@ -1,5 +1,6 @@
 // graftd_timeline_sim compares vizor's incident timeline of simulated runs with the faults that
 // were injected. See timeline_run.hpp for an overview.
+#include "core/text/number.hpp"
 #include "test/simulation/simulator/search/workers.hpp"
 #include "test/simulation/simulator/timeline/timeline_run.hpp"
 
@@ -118,12 +119,15 @@ int run_program(int argc, char** argv) {
   app.add_option("--events", arguments.events, "write the events that vizor receives to a file");
   CLI11_PARSE(app, argc, argv);
   const std::size_t dots = seeds.find("..");
-  if (dots == std::string::npos) {
+  const auto first = parse_number<std::uint64_t>(seeds.substr(0, dots));
+  const auto last =
+      parse_number<std::uint64_t>(dots == std::string::npos ? "" : seeds.substr(dots + 2));
+  if (!first || !last) {
     std::fprintf(stderr, "--seeds must be FIRST..LAST, for example 1..1000\n");
     return 2;
   }
-  arguments.first = std::stoull(seeds.substr(0, dots));
-  arguments.last = std::stoull(seeds.substr(dots + 2));
+  arguments.first = *first;
+  arguments.last = *last;
   return run_range(arguments);
 }
 

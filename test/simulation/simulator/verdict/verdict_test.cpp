@@ -1,4 +1,5 @@
 #include "core/raft/state.hpp"
+#include "core/text/number.hpp"
 #include "test/simulation/simulator/search/nemesis.hpp"
 #include "test/simulation/simulator/timeline/links.hpp"
 #include "test/simulation/simulator/timeline/reporters.hpp"
@@ -197,8 +198,9 @@ class ObservedCluster {
 
 TEST_CASE("the verdict and the timeline agree with what clients experience") {
   const char* count = std::getenv("GRAFTD_SEEDS");  // NOLINT(concurrency-mt-unsafe)
+  const std::uint64_t seeds = parse_number<std::uint64_t>(count != nullptr ? count : "30").value();
   std::map<viz::diagnosis::Writes, int> verdicts;
-  for (std::uint64_t seed = 1; seed <= std::stoull(count != nullptr ? count : "30"); ++seed) {
+  for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
     CAPTURE(seed);
     Plan plan = random_fault_plan(seed, seconds(120));
     plan.options.trace = event::TraceLevel::core;
