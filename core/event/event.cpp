@@ -455,3 +455,5 @@ bool append_body(const Event& event, const TruncationLimits& limits, std::string
 }
 
 }  // namespace graftd::event
+
+template struct graftd::LargeVariant<graftd::event::Body::Variant>;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "core/base/large_variant.hpp"
 #include "core/base/types.hpp"
 #include "core/cluster/configuration.hpp"
 #include "core/cluster/dial_error.hpp"
@@ -357,42 +358,42 @@ struct FaultHit {
 };
 
 // The type-specific content of an Event, with one alternative for each event type.
-using Body = std::variant<NodeStart,
-                          NodeStop,
-                          NodeStat,
-                          NodeStall,
-                          TraceGap,
-                          LogLine,
-                          TimerFire,
-                          TermChange,
-                          RoleChange,
-                          LeaderSeen,
-                          Vote,
-                          HardStatePersist,
-                          QuorumCheck,
-                          LeadershipTransfer,
-                          MessageSend,
-                          MessageReceive,
-                          MessageDrop,
-                          PeerConnection,
-                          LogAppend,
-                          LogTruncate,
-                          LogCompact,
-                          SnapshotBegin,
-                          SnapshotEnd,
-                          SnapshotInstall,
-                          LogPersist,
-                          Progress,
-                          Commit,
-                          Apply,
-                          TxnApply,
-                          ConfigurationChange,
-                          ClientRequest,
-                          ReadIndex,
-                          ClientResponse,
-                          FaultBegin,
-                          FaultEnd,
-                          FaultHit>;
+using Body = LargeVariant<std::variant<NodeStart,
+                                       NodeStop,
+                                       NodeStat,
+                                       NodeStall,
+                                       TraceGap,
+                                       LogLine,
+                                       TimerFire,
+                                       TermChange,
+                                       RoleChange,
+                                       LeaderSeen,
+                                       Vote,
+                                       HardStatePersist,
+                                       QuorumCheck,
+                                       LeadershipTransfer,
+                                       MessageSend,
+                                       MessageReceive,
+                                       MessageDrop,
+                                       PeerConnection,
+                                       LogAppend,
+                                       LogTruncate,
+                                       LogCompact,
+                                       SnapshotBegin,
+                                       SnapshotEnd,
+                                       SnapshotInstall,
+                                       LogPersist,
+                                       Progress,
+                                       Commit,
+                                       Apply,
+                                       TxnApply,
+                                       ConfigurationChange,
+                                       ClientRequest,
+                                       ReadIndex,
+                                       ClientResponse,
+                                       FaultBegin,
+                                       FaultEnd,
+                                       FaultHit>>;
 
 // One event of a node: the envelope that all event types share, and the type-specific body.
 // Recorder::record() creates events.
@@ -425,3 +426,5 @@ struct Descriptor {
 Descriptor describe(const Body& body);
 
 }  // namespace graftd::event
+
+extern template struct graftd::LargeVariant<graftd::event::Body::Variant>;

@@ -348,3 +348,5 @@ bool needs_decoding(std::string_view payload) {
 }
 
 }  // namespace graftd::kv
+
+template struct graftd::LargeVariant<graftd::kv::Command::Variant>;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/base/bytes.hpp"
+#include "core/base/large_variant.hpp"
 #include "core/base/types.hpp"
 #include "core/cluster/configuration.hpp"
 #include "core/cluster/entry.hpp"
@@ -147,18 +148,18 @@ struct SetAuth {
 };
 
 // The decoded payload of a Raft log entry.
-using Command = std::variant<Noop,
-                             Put,
-                             Delete,
-                             ChangeConfiguration,
-                             OpenSession,
-                             SessionWrite,
-                             CompactHistory,
-                             Txn,
-                             LeaseCheckpoint,
-                             BumpRevision,
-                             SetAlarm,
-                             SetAuth>;
+using Command = LargeVariant<std::variant<Noop,
+                                          Put,
+                                          Delete,
+                                          ChangeConfiguration,
+                                          OpenSession,
+                                          SessionWrite,
+                                          CompactHistory,
+                                          Txn,
+                                          LeaseCheckpoint,
+                                          BumpRevision,
+                                          SetAlarm,
+                                          SetAuth>>;
 
 // Returns the log entry payload for `command`, which starts with a CommandKind byte. `guard` holds
 // the authorization conditions to check when the entry is applied, and `stamp` is recorded with the
@@ -273,3 +274,5 @@ bool for_each_write(std::string_view payload, OnPut on_put, OnDelete on_delete) 
 }
 
 }  // namespace graftd::kv
+
+extern template struct graftd::LargeVariant<graftd::kv::Command::Variant>;

@@ -377,3 +377,6 @@ std::uint64_t approximate_bytes(const Request& request) {
 }
 
 }  // namespace graftd::kv
+
+template struct graftd::LargeVariant<graftd::kv::Request::Variant>;
+template struct graftd::LargeVariant<graftd::kv::Response::Variant>;

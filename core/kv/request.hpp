@@ -1,6 +1,7 @@
 #pragma once
 
 #include "core/base/bytes.hpp"
+#include "core/base/large_variant.hpp"
 #include "core/base/types.hpp"
 #include "core/cluster/configuration.hpp"
 #include "core/cluster/server_state.hpp"
@@ -287,26 +288,26 @@ struct StatusRequest {
 };
 
 // Any request that a client can submit to a replica. Each is answered by one Response.
-using Request = std::variant<GetRequest,
-                             PutRequest,
-                             DeleteRequest,
-                             OpenSessionRequest,
-                             JoinRequest,
-                             MemberChangeRequest,
-                             TransferRequest,
-                             MembersRequest,
-                             StatusRequest,
-                             RangeRequest,
-                             TxnRequest,
-                             WatchRequest,
-                             KeepAliveRequest,
-                             LeasesRequest,
-                             CompactRequest,
-                             AlarmRequest,
-                             GetAuthRequest,
-                             SetAuthRequest,
-                             ValuesRequest,
-                             PagesRequest>;
+using Request = LargeVariant<std::variant<GetRequest,
+                                          PutRequest,
+                                          DeleteRequest,
+                                          OpenSessionRequest,
+                                          JoinRequest,
+                                          MemberChangeRequest,
+                                          TransferRequest,
+                                          MembersRequest,
+                                          StatusRequest,
+                                          RangeRequest,
+                                          TxnRequest,
+                                          WatchRequest,
+                                          KeepAliveRequest,
+                                          LeasesRequest,
+                                          CompactRequest,
+                                          AlarmRequest,
+                                          GetAuthRequest,
+                                          SetAuthRequest,
+                                          ValuesRequest,
+                                          PagesRequest>>;
 
 // ---- Responses ----
 
@@ -573,20 +574,20 @@ struct UnknownOutcome {
 
 // The result of a Request: the success type for that request, NotFound, an Error (no effect), or an
 // UnknownOutcome (the request may have taken effect).
-using Response = std::variant<AppliedResponse,
-                              GetResponse,
-                              NotFound,
-                              MembersResponse,
-                              StatusResponse,
-                              Error,
-                              UnknownOutcome,
-                              RangeResponse,
-                              TxnResponse,
-                              WatchResponse,
-                              KeepAliveResponse,
-                              LeasesResponse,
-                              ValuesResponse,
-                              PagesResponse>;
+using Response = LargeVariant<std::variant<AppliedResponse,
+                                           GetResponse,
+                                           NotFound,
+                                           MembersResponse,
+                                           StatusResponse,
+                                           Error,
+                                           UnknownOutcome,
+                                           RangeResponse,
+                                           TxnResponse,
+                                           WatchResponse,
+                                           KeepAliveResponse,
+                                           LeasesResponse,
+                                           ValuesResponse,
+                                           PagesResponse>>;
 
 // Returns an estimate of the memory that a pending request occupies, for enforcing limits.
 std::uint64_t approximate_bytes(const Request& request);
@@ -606,3 +607,6 @@ void write_response(ByteWriter& out, const Response& response);
 Response read_response(ByteReader& in);
 
 }  // namespace graftd::kv
+
+extern template struct graftd::LargeVariant<graftd::kv::Request::Variant>;
+extern template struct graftd::LargeVariant<graftd::kv::Response::Variant>;

@@ -95,7 +95,7 @@ struct ValueWalk {
 
 template <class Visit>
 void for_each_value(kv::Response& response, Visit visit) {
-  ValueWalk<Visit>{visit}(response);
+  std::visit(ValueWalk<Visit>{visit}, response);
 }
 
 // Asking whether a client waits can take a system call, so the result does that only at intervals.
