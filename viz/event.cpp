@@ -506,3 +506,5 @@ std::vector<std::string> get_names(const Details& details, std::string_view fiel
 }
 
 }  // namespace graftd::viz
+
+template struct graftd::LargeVariant<graftd::viz::Body::Variant>;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "core/base/large_variant.hpp"
 #include "core/cluster/dial_error.hpp"
 
 #include <boost/json/object.hpp>
@@ -290,32 +291,32 @@ struct CheckViolation {
 };
 
 // The type-specific part of an event.
-using Body = std::variant<Other,
-                          Start,
-                          Stop,
-                          LogMessage,
-                          Stall,
-                          Gap,
-                          Stat,
-                          RoleChange,
-                          LeaderSeen,
-                          TimerFire,
-                          Transfer,
-                          VoteCast,
-                          HardState,
-                          Append,
-                          Truncate,
-                          Persist,
-                          Commit,
-                          Apply,
-                          ConfigChange,
-                          PeerConnection,
-                          MessageEvent,
-                          Snapshot,
-                          Invoke,
-                          Return,
-                          FaultEvent,
-                          CheckViolation>;
+using Body = LargeVariant<std::variant<Other,
+                                       Start,
+                                       Stop,
+                                       LogMessage,
+                                       Stall,
+                                       Gap,
+                                       Stat,
+                                       RoleChange,
+                                       LeaderSeen,
+                                       TimerFire,
+                                       Transfer,
+                                       VoteCast,
+                                       HardState,
+                                       Append,
+                                       Truncate,
+                                       Persist,
+                                       Commit,
+                                       Apply,
+                                       ConfigChange,
+                                       PeerConnection,
+                                       MessageEvent,
+                                       Snapshot,
+                                       Invoke,
+                                       Return,
+                                       FaultEvent,
+                                       CheckViolation>>;
 
 // One event of a node, client or tool. `node`, `incarnation` and `seq` identify it.
 struct Event {
@@ -376,3 +377,5 @@ std::optional<Event> parse_event_text(std::string_view text);
 std::vector<std::string> get_names(const boost::json::object& details, std::string_view field);
 
 }  // namespace graftd::viz
+
+extern template struct graftd::LargeVariant<graftd::viz::Body::Variant>;

@@ -16,7 +16,6 @@
 #include "store/etcd/fence.hpp"
 #include "store/files/private_file.hpp"
 #include "store/log/repair.hpp"
-#include "store/state/earlier_layout.hpp"
 #include "store/state/salvage.hpp"
 #include "store/state/value_files.hpp"
 #include "store/state/wipe.hpp"
@@ -124,8 +123,6 @@ void require_complete_store(const store::DataDirectory& directory,
   try {
     directory.check_format();
     record = node::read_record(directory);
-  } catch (const store::EarlierFormatError&) {
-    throw;
   } catch (const store::StoreError&) {
     if (!flags.salvage) {
       throw;
@@ -162,7 +159,6 @@ FinalState read_state(const std::string& member,
   };
   try {
     store::DataDirectory directory(copy.path());
-    store::state::reject_earlier_layout(directory);
     if (!flags.salvage) {
       return store::state::read_final_state(directory);
     }

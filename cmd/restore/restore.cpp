@@ -50,8 +50,8 @@ void prepare_directory(store::DataDirectory& directory) {
                              "or choose an empty directory");
   }
   node::write_record(directory, {.stage = Record::Stage::restoring});
-  if (const std::string warning = node::claim_directory(directory); !warning.empty()) {
-    std::cerr << "graftd restore: warning: " << warning << "\n";
+  if (const auto restricted = node::claim_directory(directory); !restricted) {
+    std::cerr << "graftd restore: warning: " << restricted.error() << "\n";
   }
   store::state::remove_stores(directory);
 }

@@ -31,14 +31,14 @@ def encode_string(value):
     return encode_varint(len(value)) + value.encode()
 
 
-def hello_frame(cluster, recipient, address_book=(), sender="joker", storage_id="0", version=WIRE_VERSION):
+def hello_frame(cluster, recipient, address_book=(), sender="joker", storage_id="0"):
     """Returns the handshake frame that opens a peer connection.
 
     `address_book` contains tuples of (node ID, incarnation, peer address, HTTP address). A valid handshake has
     exactly one, for the sender. `storage_id` is hexadecimal.
     """
     address_book = address_book or [(sender, 0, "", "")]
-    payload = b"graftd peer " + version + encode_string(cluster) + encode_string(sender)
+    payload = b"graftd peer " + WIRE_VERSION + encode_string(cluster) + encode_string(sender)
     payload += int(storage_id, 16).to_bytes(8, "little")
     payload += encode_varint(time.time_ns() // 1000) + encode_string(recipient)
     payload += encode_varint(0) + encode_varint(0) + encode_varint(len(address_book))

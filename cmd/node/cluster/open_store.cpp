@@ -418,8 +418,8 @@ class Opener {
 
   void claim() {
     formation_.etcd_database();  // Refuses a database that was copied in while this node waited.
-    if (const std::string warning = claim_directory(directory_); !warning.empty()) {
-      logging::log_warning("data directory problem", {{"detail", warning}});
+    if (const auto restricted = claim_directory(directory_); !restricted) {
+      logging::log_warning("data directory problem", {{"detail", restricted.error()}});
     }
   }
 
@@ -671,7 +671,7 @@ bool is_registered_at_ip_address(const Options& options, const store::DataDirect
   return address && cli::is_ip_address(address->host);
 }
 
-std::string claim_directory(store::DataDirectory& directory) {
+std::expected<void, std::string> claim_directory(store::DataDirectory& directory) {
   if (!store::log::LogStore::exists(directory)) {
     write_record(directory, read_record(directory));
   }

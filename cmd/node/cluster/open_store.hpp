@@ -10,6 +10,7 @@
 #include "store/state/state.hpp"
 
 #include <chrono>
+#include <expected>
 #include <optional>
 #include <string>
 #include <utility>
@@ -40,9 +41,9 @@ bool has_store_files(const std::string& member_directory);
 bool is_registered_at_ip_address(const Options& options, const store::DataDirectory& directory);
 
 // Makes `directory` graftd's before a store is written or opened: fences it (store/etcd/fence.hpp)
-// and restricts its permissions. A record is always written before the fence. Returns a warning or
-// an empty string. Throws store::StoreError.
-std::string claim_directory(store::DataDirectory& directory);
+// and restricts its permissions. A record is always written before the fence. The error is a
+// warning that the permissions could not be restricted; any other failure is a store::StoreError.
+std::expected<void, std::string> claim_directory(store::DataDirectory& directory);
 
 // A Formation whose record is kept in a data directory. One thread at a time may use it.
 class StoredFormation {

@@ -243,8 +243,6 @@ NOT_REMEDIES = {
         "cmd/etcd/settings.cpp", "cmd/etcd: remove these flags", "cmd/etcd: remove the variable",
         "cmd/node: can impersonate this node", "cmd/node: from -listen-client", "cmd/node: -insecure accepts",
         "cmd/node/preflight/preflight.cpp: replace the file", "net/grpc: the Origin header"],
-    "The export needs the binary of an earlier commit. formats_test.py restores a file that this commit wrote.": [
-        "store/data_directory.cpp: from before commit 75998533"],
     "The advice is about Kubernetes. archive_kubernetes_test.py follows it.": [
         "viz/keys/revert: Pause Kubernetes first"],
     "A test tool speaks of its own faults and keys.": [
