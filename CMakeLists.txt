@@ -21,8 +21,11 @@ set(GRAFTD_SANITIZE "" CACHE STRING "The sanitizer to build with: address, threa
 
 find_program(CCACHE_PROGRAM ccache)
 if(CCACHE_PROGRAM)
-  # The sloppiness setting lets ccache cache translation units that use precompiled headers.
-  set(ccache_settings CCACHE_SLOPPINESS=pch_defines,time_macros)
+  # pch_defines and time_macros let ccache cache translation units that use precompiled headers. Without
+  # `locale`, a shell with another LANG gets no hits, although LANG only affects the compiler's messages.
+  set(ccache_settings CCACHE_SLOPPINESS=pch_defines,time_macros,locale)
+  # On a miss, ccache reads the compiler's dependency file instead of running the preprocessor as well.
+  list(APPEND ccache_settings CCACHE_DEPEND=1)
   # With relative paths, all clones of the repository share one cache.
   list(APPEND ccache_settings CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1)
   if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)

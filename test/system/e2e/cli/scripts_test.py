@@ -86,14 +86,15 @@ def test_a_second_clone_takes_the_precompiled_header_from_ccache(tmp_path):
     compiler.write_text(f'#!/bin/sh\nexec {os.environ.get("CXX", "c++")} "$@"\n')
     compiler.chmod(0o755)
 
-    def build_in_new_clone(name):
+    def build_in_new_clone(name, locale):
         clone = tmp_path / name
         shutil.copytree(REPOSITORY, clone, ignore=shutil.ignore_patterns(".*", "build", "node_modules"))
-        outcomes = tmp_path / f"{name}.log"
+        outcomes = clone / "outcomes.log"
         subprocess.run(f"cmake --preset release -D CMAKE_CXX_COMPILER={compiler} && "
                        "cmake --build --preset release --target graftd_pch_std", shell=True, cwd=clone, check=True,
-                       env={**os.environ, "CCACHE_DIR": tmp_path / "cache", "CCACHE_STATSLOG": outcomes})
+                       env={**os.environ, "CCACHE_DIR": tmp_path / "cache", "CCACHE_STATSLOG": outcomes,
+                            "LANG": locale})
         return outcomes.read_text().splitlines()
 
-    assert "cache_miss" in build_in_new_clone("first")
-    assert "cache_miss" not in build_in_new_clone("second")
+    assert "cache_miss" in build_in_new_clone("first", "C.UTF-8")
+    assert "cache_miss" not in build_in_new_clone("deeper/second", "C")
