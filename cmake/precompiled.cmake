@@ -29,6 +29,8 @@ function(graftd_precompile target set)
     add_library(${pch} OBJECT ${PROJECT_BINARY_DIR}/empty.cpp)
     target_link_libraries(${pch} PRIVATE graftd_settings)
     target_precompile_headers(${pch} PRIVATE ${graftd_headers_${set}})
+    set_property(TARGET ${pch} PROPERTY CXX_COMPILER_LAUNCHER sh ${PROJECT_SOURCE_DIR}/cmake/remove_old_pch.sh
+                                        ${CMAKE_CXX_COMPILER_LAUNCHER})
     if(NOT set STREQUAL "std")
       target_link_libraries(${pch} PRIVATE graftd_asio Boost::json graftd_fmt)
     endif()

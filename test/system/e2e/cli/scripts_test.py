@@ -86,9 +86,13 @@ def test_a_second_clone_takes_the_precompiled_header_from_ccache(tmp_path):
     compiler.write_text(f'#!/bin/sh\nexec {os.environ.get("CXX", "c++")} "$@"\n')
     compiler.chmod(0o755)
 
-    def build_in_new_clone(name, locale):
+    def build_in_new_clone(name, locale, has_outdated_header):
         clone = tmp_path / name
         shutil.copytree(REPOSITORY, clone, ignore=shutil.ignore_patterns(".*", "build", "node_modules"))
+        if has_outdated_header:
+            header = clone / "build/release/CMakeFiles/graftd_pch_std.dir/cmake_pch.hxx.gch"
+            header.parent.mkdir(parents=True)
+            header.write_text("built with other options")
         outcomes = clone / "outcomes.log"
         subprocess.run(f"cmake --preset release -D CMAKE_CXX_COMPILER={compiler} && "
                        "cmake --build --preset release --target graftd_pch_std", shell=True, cwd=clone, check=True,
@@ -96,5 +100,5 @@ def test_a_second_clone_takes_the_precompiled_header_from_ccache(tmp_path):
                             "LANG": locale})
         return outcomes.read_text().splitlines()
 
-    assert "cache_miss" in build_in_new_clone("first", "C.UTF-8")
-    assert "cache_miss" not in build_in_new_clone("deeper/second", "C")
+    assert "cache_miss" in build_in_new_clone("first", "C.UTF-8", has_outdated_header=True)
+    assert "cache_miss" not in build_in_new_clone("deeper/second", "C", has_outdated_header=False)
