@@ -79,6 +79,7 @@ function(graftd_link name)
 endfunction()
 
 graftd_link(graftd)
+include(cmake/install.cmake)
 
 # The program of the self-contained tarball (scripts/dev/release.sh); see cmake/libraries.cmake.
 if(GRAFTD_PORTABLE)
