@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
 # Builds the release artifacts in build/dist: a tarball, the Debian packages, the container images, the
 # Helm chart, the course's file, the lists of libraries and licenses, and checksums. Publishes nothing.
-# Usage: scripts/dev/release.sh [--binary PATH] [--base IMAGE | --no-images]
-#   --binary PATH   release this graftd, built on Debian 12, and PATH-static in the tarball, instead of
-#                   compiling them
-#   --base IMAGE    the base image (default: debian:bookworm-slim); see scripts/base-image.sh
-#   --no-images     skip the images, which need Docker
+# Usage: scripts/dev/release.sh [--build DIRECTORY] [--base IMAGE | --no-images]
+#   --build DIRECTORY   release graftd and graftd-static from this build directory instead of compiling
+#                       them; they must be built on Debian 12 with the preset artifacts
+#   --base IMAGE        the base image (default: debian:bookworm-slim); see scripts/base-image.sh
+#   --no-images         skip the images, which need Docker
 set -euo pipefail
 
 # The SPDX identifier for each library that `graftd version` lists.
@@ -39,7 +39,7 @@ check_for_updates() {
   rm -r "$staging/lists"
   [ -z "$pending" ] ||
     fail "statically linked packages have pending updates; run \"apt-get update && apt-get install$pending\"" \
-      "${binary:+and \"${rebuild[*]}\" }first"
+      "${build:+and \"${rebuild[*]}\" }first"
 }
 
 # Fails unless the tarball's binary is self-contained and was built from the installed packages.
@@ -107,14 +107,14 @@ build_images() {
   run_docker save "${tags[@]}" | gzip -n >"$staging/graftd-images-$version-$architecture.tar.gz"
 }
 
-binary='' base='' with_images=true
+build='' base='' with_images=true
 while [ $# -gt 0 ]; do
   case "$1" in
-    --binary) binary=$(realpath -ms "${2:?'release: --binary needs a path'}") && shift ;;
+    --build) build=$(realpath -ms "${2:?'release: --build needs a directory'}") && shift ;;
     --base) base=${2:?'release: --base needs an image'} && shift ;;
     --no-images) with_images=false ;;
     *)
-      echo "release: unknown option $1; the options are --binary, --base and --no-images" >&2
+      echo "release: unknown option $1; the options are --build, --base and --no-images" >&2
       exit 2
       ;;
   esac
@@ -123,18 +123,19 @@ done
 cd "$(dirname "$0")/../.."
 . container/docker.sh
 ! $with_images || find_docker release || fail 'the images need Docker; --no-images skips them'
-[ -n "$binary" ] || scripts/install-deps.sh package
+[ -n "$build" ] || scripts/install-deps.sh package
 
 # build/dist is replaced only by a complete release.
 staging=build/dist.new
 rm -rf "$staging"
 check_for_updates
-if [ -z "$binary" ]; then
+if [ -z "$build" ]; then
   rm -rf build/web
   cmake --preset artifacts >/dev/null
   "${rebuild[@]}"
-  binary=build/artifacts/graftd
+  build=build/artifacts
 fi
+binary=$build/graftd
 for program in "$binary" "$binary-static"; do
   [ -x "$program" ] || fail "$program is not an executable file; build the targets graftd and graftd-static"
 done
@@ -151,7 +152,7 @@ build_tarball
 cp build/web/graftd-lessons.html "$staging/"
 cp build/web/NOTICES.txt "$staging/graftd-lessons-NOTICES.txt"
 archive container/helm graftd >"$staging/graftd-chart-$version.tgz"
-scripts/dev/package.sh --binary "$binary" >/dev/null
+scripts/dev/package.sh --build "$build" >/dev/null
 cp build/package/*.deb "$staging/"
 ! $with_images || build_images
 (cd "$staging" && sha256sum LICENSES.txt graftd* >SHA256SUMS)

@@ -59,8 +59,7 @@ def test_01_the_package_builds():
     shutil.rmtree(OUTPUT, ignore_errors=True)
     if not shutil.which("dh"):
         raise SkipTest("debhelper is missing; scripts/install-deps.sh machines installs it")
-    run(os.path.join(REPOSITORY, "scripts/dev/package.sh"), "--binary", graftd(),
-        timeout=600)
+    run(os.path.join(REPOSITORY, "scripts/dev/package.sh"), "--build", os.path.dirname(graftd()), timeout=600)
     size = os.path.getsize(package())
     symbols = os.path.getsize(glob.glob(os.path.join(OUTPUT, "graftd-dbgsym_*.deb"))[0])
     print(f"  {size / 1e6:.1f} MB, and {symbols / 1e6:.1f} MB of debug symbols")
@@ -77,6 +76,13 @@ def test_02_the_package_depends_on_the_shared_libraries():
     depends = run("dpkg-deb", "--field", package(), "Depends")
     for name in ("libssl3", "libnghttp2-14", "libsqlite3-0", "libcrypt1"):
         assert re.search(rf"\b{name} \(>= ", depends), depends
+
+
+def test_02_the_package_has_the_man_pages_and_the_completions():
+    contents = run("dpkg-deb", "--contents", package())
+    for path in ("man/man1/graftd.1.gz", "man/man1/graftd-node.1.gz", "bash-completion/completions/graftd",
+                 "zsh/vendor-completions/_graftd", "fish/vendor_completions.d/graftd.fish"):
+        assert f" ./usr/share/{path}\n" in contents, path
 
 
 def test_03_the_examples_use_existing_flags():

@@ -27,8 +27,8 @@ def artifact(pattern):
 
 
 def check_rejections():
-    def expect(message, binary, **variables):
-        result = subprocess.run([REPOSITORY / "scripts/dev/release.sh", "--no-images", "--binary", binary],
+    def expect(message, build, **variables):
+        result = subprocess.run([REPOSITORY / "scripts/dev/release.sh", "--no-images", "--build", build],
                                 env={**os.environ, **variables}, capture_output=True, text=True, check=False)
         assert result.returncode == 1 and message in result.stderr, result
 
@@ -37,19 +37,19 @@ def check_rejections():
         directory.chmod(0o755)  # apt reads its sources as another user.
         for program in ("graftd", "graftd-static"):
             (directory / program).symlink_to(graftd())
-        expect("is not self-contained", directory / "graftd")
+        expect("is not self-contained", directory)
         # The only source of this configuration offers a newer OpenSSL.
         (directory / "Packages").write_text("Package: libssl-dev\nVersion: 99\nArchitecture: all\n")
         (directory / "sources.list").write_text(f"deb [trusted=yes] file:{directory} ./\n")
         (directory / "apt.conf").write_text(f'Dir::Etc::SourceList "{directory}/sources.list";\n'
                                             'Dir::Etc::SourceParts "/dev/null";\n')
-        expect('apt-get install libssl-dev"', graftd(), APT_CONFIG=str(directory / "apt.conf"))
+        expect('apt-get install libssl-dev"', directory, APT_CONFIG=str(directory / "apt.conf"))
         (directory / "graftd-static").unlink()
         version = run(graftd(), "version").splitlines()[1].split()[1].encode()
         (directory / "graftd-static").write_bytes(
             pathlib.Path(graftd() + "-static").read_bytes().replace(version, b"2" + version[1:]))
         (directory / "graftd-static").chmod(0o755)
-        expect("not the version of libssl-dev", directory / "graftd")
+        expect("not the version of libssl-dev", directory)
 
 
 def check_contents(libraries):
@@ -118,7 +118,8 @@ def test_each_artifact_installs_as_documented(options):
     with fresh_docker() as docker:
         docker.script("base-image.sh", BASE_IMAGE)
         flags = options.release_flags.split()
-        print(docker.script("dev/release.sh", "--base", BASE_IMAGE, "--binary", graftd(), *flags), end="")
+        print(docker.script("dev/release.sh", "--base", BASE_IMAGE, "--build", os.path.dirname(graftd()), *flags),
+              end="")
     check_rejections()
     check_contents(build["libraries"])
     check_installation("Tarball", "graftd-*-linux-*", build["version"],
