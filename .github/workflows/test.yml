@@ -40,22 +40,22 @@ jobs:
       CCACHE_DIR: /var/cache/ccache
     steps:
       - run: apt-get update -q && apt-get install -q -y --no-install-recommends git ca-certificates
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0 # The suite `upgrade` builds an earlier commit.
       - run: git config --global --add safe.directory "$PWD"
-      - uses: actions/cache@v4
+      - uses: actions/cache@v6
         with:
           path: ${{ env.CCACHE_DIR }}
           key: ccache-${{ matrix.debian }}-${{ matrix.group }}-${{ github.sha }}
           restore-keys: ccache-${{ matrix.debian }}-${{ matrix.group }}-
-      - uses: mamba-org/setup-micromamba@v2 # It provides the compiler, mypy, Kubernetes, Helm and Emscripten.
+      - uses: mamba-org/setup-micromamba@v3 # It provides the compiler, mypy, Kubernetes, Helm and Emscripten.
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
       - run: scripts/install-toolchain.sh
       - run: scripts/test.sh ${{ matrix.group || 'short extended' }}
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: failure()
         with:
           name: logs-${{ matrix.debian }}-${{ matrix.group }}
@@ -68,14 +68,14 @@ jobs:
     container: debian:12
     steps:
       - run: apt-get update -q && apt-get install -q -y --no-install-recommends git ca-certificates
-      - uses: actions/checkout@v4
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: actions/checkout@v7
+      - uses: mamba-org/setup-micromamba@v3
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
       - run: scripts/install-toolchain.sh
       - run: scripts/lessons.sh
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: graftd-lessons
           path: build/web/graftd-lessons.html
