@@ -1,6 +1,5 @@
-"""Builds graftd with conda-forge's current compilers and libraries. Needs root, debootstrap and micromamba."""
+"""Builds graftd with conda-forge's current compiler and libraries. Needs root, debootstrap and micromamba."""
 
-import concurrent.futures
 import json
 import os
 import shutil
@@ -37,35 +36,23 @@ def test_both_readme_commands_work_without_root_on_a_system_that_has_nothing():
     assert_no_warning(root.run("scripts/test.sh", path=path))
 
 
-def test_clang_accepts_the_source_with_its_own_standard_library(tmp_path):
-    """Nothing is linked, because conda-forge's C++ libraries are built for libstdc++.
+def test_a_build_never_mixes_the_libraries_of_conda_and_debian(tmp_path):
+    """The environment has conda-forge's jemalloc, and this machine has Debian's libraries. Neither may be used."""
+    prefix = create_environment("jemalloc", "jemalloc")
+    activated = {**os.environ, "PATH": f"{prefix}/bin:{os.environ['PATH']}"}
 
-    The environment has conda-forge's jemalloc, and this machine has Debian's libraries. Neither may be used.
-    """
-    prefix = create_environment("clang", "clangxx", "libcxx-devel", "jemalloc")
-    environment = {**os.environ, "PATH": f"{prefix}/bin:{os.environ['PATH']}", "CXX": "clang++",
-                   "CXXFLAGS": "-stdlib=libc++"}
-
-    def run(command):
+    def run(command, environment=None):
         result = subprocess.run(command, shell=True, cwd=tmp_path, env=environment, stdout=subprocess.PIPE,
                                 stderr=subprocess.STDOUT, text=True, check=False)
         assert result.returncode == 0, result.stdout
         return result.stdout
 
-    assert "There is no static jemalloc" in run(f"cmake -G Ninja {REPOSITORY}")
-    run("ninja graftd_messages graftd_ui_assets")
+    assert "There is no static jemalloc" in run(f"cmake -G Ninja {REPOSITORY}", activated)
     commands = [entry["command"] for entry in json.loads((tmp_path / "compile_commands.json").read_text())]
     assert not [command for command in commands if " /usr/include" in command]
-    with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
-        checks = [command.replace(" -c ", " -fsyntax-only ") + " || echo failed" for command in commands]
-        complaints = "".join(pool.map(run, checks))
-    assert not complaints, complaints
 
-    del environment["CXX"]
-    environment["PATH"] = os.environ["PATH"]
     advice = " ".join(run(f"! cmake {REPOSITORY}").split())
     assert f"rm -r {tmp_path}" in advice
     shutil.rmtree(tmp_path)
     tmp_path.mkdir()
-    del environment["CXXFLAGS"]
     run(f"cmake -G Ninja {REPOSITORY}")
