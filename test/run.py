@@ -6,6 +6,7 @@
   scripts/test.sh short extended   the CI tests
   scripts/test.sh GROUP            a nightly group: analysis, sanitizers, simulation, stress, compatibility or packaging
   scripts/test.sh unit lint        only these suites
+  scripts/test.sh SUITE:OPTION     a suite with another setting, such as e2e:no-threads; --list shows the options
 
 The last line is "N passed, N failed, N skipped" and counts test cases. The exit code is 1 if a test
 failed. The output of every job is kept in build/test-logs.
@@ -73,6 +74,20 @@ class Job:
 
 
 @dataclasses.dataclass
+class Option:
+    """Another setting of a suite, which runs as SUITE:OPTION with the suite's build and packages.
+
+    An option belongs to a group of its own, and does not run when only its suite is named.
+    """
+
+    name: str
+    tier: str  # one of GROUPS
+    description: str
+    jobs: typing.Callable  # replaces Suite.jobs
+    packages: tuple = ()  # in addition to those of the suite
+
+
+@dataclasses.dataclass
 class Suite:
     """A named group of jobs, with the packages and build targets that the jobs need."""
 
@@ -83,6 +98,7 @@ class Suite:
     packages: tuple = ()  # groups of scripts/install-deps.sh
     preset: str = ""  # the CMake preset whose build the jobs use, if not the one of --preset
     targets: tuple = ("graftd",)
+    options: tuple = ()  # of Option
 
 
 @dataclasses.dataclass
@@ -163,7 +179,7 @@ def lint_jobs(build):
 def e2e_jobs(_build):
     return [pytest_job("e2e", "test/system/e2e", WORKERS, "-m", "not short and not serial", exclusive=False),
             pytest_job("e2e_serial", "test/system/e2e", "-m", "serial and not short"),
-            pytest_job("e2e_no_threads", "test/system/e2e", WORKERS, "-m", "short", environment=NO_THREADS)]
+            pytest_job("e2e_short_no_threads", "test/system/e2e", WORKERS, "-m", "short", environment=NO_THREADS)]
 
 
 def ui_jobs(_build):
@@ -210,13 +226,27 @@ def compat_jobs(name, path):
 UNIT_TESTS = ("graftd_unit_tests",)
 SIMULATORS = ("graftd_sim", "graftd_timeline_sim")
 E2E_PROGRAMS = ("graftd", "graftd_sim", "graftd_modelcheck")
+E2E_OPTIONS = (
+    Option("no-threads", "stress", "all end-to-end tests without I/O threads",
+           pytest_suite("e2e_no_threads", "test/system/e2e", WORKERS, environment=NO_THREADS)),
+    Option("restarts", "stress", "1,000 restarts with random data, and clients that call as soon as a port opens",
+           pytest_suite("e2e_restarts", "test/system/e2e/replication/restart_test.py", WORKERS,
+                        environment={"GRAFTD_RESTARTS": "1000", **NO_ALARMS})),
+    Option("model-check", "compatibility", "longer model checks of the etcd API under faults, on graftd and etcd",
+           pytest_suite("e2e_model_check", "test/system/e2e/model/model_check_test.py",
+                        environment={"GRAFTD_MODEL_CHECK_SECONDS": "60", **NO_ALARMS})),
+    Option("prometheus", "compatibility", "promtool accepts the metrics, the alerts and the dashboard",
+           pytest_suite("e2e_prometheus", "test/system/e2e/monitoring/metrics_test.py", WORKERS,
+                        environment={"GRAFTD_PROMTOOL": "promtool"}), ("programs",)),
+)
+SIM_OPTIONS = (Option("long", "manual", "91,000 more simulator seeds (hours)", ctest_jobs("sim-long")),)
 SUITES = [
     # The two tiers share one pool, so their longest jobs come first.
     Suite("e2e", "extended", "the other end-to-end tests, and the short ones without I/O threads", e2e_jobs,
-          ("e2e",), targets=E2E_PROGRAMS),
+          ("e2e",), targets=E2E_PROGRAMS, options=E2E_OPTIONS),
     Suite("ui", "extended", "the web UI in a browser", ui_jobs, ("e2e",), targets=E2E_PROGRAMS),
     Suite("sim", "extended", "more simulator seeds, in every mode", in_background(ctest_jobs("sim")),
-          targets=SIMULATORS),
+          targets=SIMULATORS, options=SIM_OPTIONS),
     Suite("docs", "extended", "the commands in the other documents", docs_jobs, ("e2e",)),
     Suite("new-files", "extended", "clang-tidy, ESLint, tsc and mypy on the files that were added after 0.3.0",
           in_background(new_files_jobs), ("new-files",), targets=()),
@@ -255,12 +285,6 @@ SUITES = [
     Suite("mutants", "simulation", "injected bugs that the scenarios or the simulator must catch",
           ctest_jobs("mutants"), preset="mutants", targets=("graftd_sim", "graftd_scenarios", "scenarios_test")),
 
-    Suite("no-threads", "stress", "all end-to-end tests without I/O threads",
-          pytest_suite("no-threads", "test/system/e2e", WORKERS, environment=NO_THREADS), ("e2e",),
-          targets=E2E_PROGRAMS),
-    Suite("restarts", "stress", "1,000 restarts with random data, and clients that call as soon as a port opens",
-          pytest_suite("restarts", "test/system/e2e/replication/restart_test.py", WORKERS,
-                       environment={"GRAFTD_RESTARTS": "1000", **NO_ALARMS}), ("e2e",)),
     Suite("remedies", "stress", "follows every message that advises to force, move, delete, restore or replace",
           pytest_suite("remedies", "test/system/remedies/remedies_test.py", "--numprocesses=8"), ("e2e",)),
     Suite("hostile", "stress", "attacks on three nodes, and the most expensive request for every method",
@@ -271,9 +295,6 @@ SUITES = [
     Suite("upgrade", "compatibility", "a rolling upgrade from the commit in test/previous-release.txt",
           pytest_suite("upgrade", "test/system/e2e", WORKERS, "-k", "upgrade", environment=NO_ALARMS,
                        program="scripts/dev/with-previous-release.sh scripts/dev/pytest.sh"), ("e2e",)),
-    Suite("model-check", "compatibility", "longer model checks of the etcd API under faults, on graftd and etcd",
-          pytest_suite("model-check", "test/system/e2e/model/model_check_test.py",
-                       environment={"GRAFTD_MODEL_CHECK_SECONDS": "60", **NO_ALARMS}), ("e2e",), targets=E2E_PROGRAMS),
     Suite("call-lifecycle", "compatibility", "how calls begin and end at starts, stops and denials, on graftd and etcd",
           pytest_suite("call-lifecycle", "test/system/compat/call_lifecycle_test.py", timeout_s=900), ("e2e",)),
     Suite("service", "compatibility", "every service state on every surface, and with etcd's Go client",
@@ -290,9 +311,6 @@ SUITES = [
           compat_jobs("examples", "test/system/compat/examples_test.py"), ("e2e", "programs")),
     Suite("hashicorp", "compatibility", "vizor shows the log lines of a real hashicorp/raft cluster",
           pytest_suite("hashicorp", "test/system/compat/hashicorp_test.py", exclusive=False), ("programs",)),
-    Suite("prometheus", "compatibility", "promtool accepts the metrics, the alerts and the dashboard",
-          pytest_suite("prometheus", "test/system/e2e/monitoring/metrics_test.py", WORKERS,
-                       environment={"GRAFTD_PROMTOOL": "promtool"}), ("e2e", "programs")),
 
     Suite("helm", "packaging", "the Helm chart: lint, a dry run, and its network policies",
           compat_jobs("helm", "test/system/compat/helm_test.py"), ("e2e", "manifests")),
@@ -319,7 +337,7 @@ SUITES = [
     Suite("compose", "packaging", "graftd's Compose file, and one for etcd with graftd as its image (needs root)",
           pytest_suite("compose", "test/deployment/release/compose_test.py",
                        "test/deployment/release/etcd_compose_test.py", *STEPS), ("machines",)),
-    Suite("conda", "packaging", "both README commands with environment.yml, and clang with libc++ (needs root)",
+    Suite("conda", "packaging", "both README commands with environment.yml (needs root)",
           pytest_suite("conda", "test/deployment/systems/conda_test.py", "--capture=no", timeout_s=5400),
           ("machines",), targets=()),
     Suite("debian", "packaging", "the toolchain and both README commands on a fresh Debian 12 and 13 (needs root)",
@@ -328,8 +346,6 @@ SUITES = [
     Suite("vm", "packaging", "tc and nft faults in a real kernel under qemu",
           command("vm", "test/deployment/vm/run.sh"), ("machines",)),
 
-    Suite("sim-long", "manual", "91,000 more simulator seeds (hours)", ctest_jobs("sim-long"),
-          targets=SIMULATORS),
     Suite("large-store", "manual", "3 GiB on three nodes through faults and a restore, and 8 GiB on one node",
           pytest_suite("large-store", "test/stress/bench/large_store_test.py", *STEPS), ("e2e",)),
     Suite("large-archive", "manual", "an archive of seven million changes, and an archiver under 5,000 per second",
@@ -340,6 +356,16 @@ SUITES = [
     Suite("soak", "manual", "two hours of load and faults on a secured cluster with an archiver and vizor",
           pytest_suite("soak", "test/stress/soak/soak_test.py", *STEPS, timeout_s=10800), ("e2e",)),
 ]
+
+
+def suites_and_options():
+    """Yields each suite, and then each of its options as a suite with the name SUITE:OPTION."""
+    for suite in SUITES:
+        yield suite
+        for option in suite.options:
+            yield dataclasses.replace(suite, name=f"{suite.name}:{option.name}", tier=option.tier,
+                                      description=option.description, jobs=option.jobs,
+                                      packages=suite.packages + option.packages, options=())
 
 
 def junit_cases(report):
@@ -541,7 +567,7 @@ def summary(results):
 def report_omitted(suites):
     print("\nNot run (scripts/test.sh --list describes each suite):")
     for tier in GROUPS:
-        if omitted := [suite.name for suite in SUITES if suite.tier == tier and suite not in suites]:
+        if omitted := [suite.name for suite in suites_and_options() if suite.tier == tier and suite not in suites]:
             print(f"  scripts/test.sh {tier if tier in TIERS else 'SUITE':15}{', '.join(omitted)}")
 
 
@@ -561,28 +587,29 @@ def report(suites, results, begin):
 def list_suites():
     for group, subject in GROUPS.items():
         print(f"{group}: {subject}")
-        for suite in SUITES:
+        for suite in suites_and_options():
             if suite.tier == group:
-                print(f"  {suite.name:16}{suite.description}")
+                print(f"  {suite.name:17}{suite.description}")
         print()
 
 
 def choose_suites(parser, options):
-    known = [*TIERS, *(suite.name for suite in SUITES)]
+    known = [*TIERS, *(suite.name for suite in suites_and_options())]
     for name in options.suites:
         if name not in known:
-            parser.error(f'unknown group or suite "{name}"; the choices are {", ".join(known)}')
+            parser.error(f'unknown group, suite or option "{name}"; the choices are {", ".join(known)}')
     names = options.suites or ["short"]
-    return [suite for suite in SUITES if suite.name in names or suite.tier in names]
+    return [suite for suite in suites_and_options() if suite.name in names or suite.tier in names]
 
 
 def main():
     parser = argparse.ArgumentParser(prog="scripts/test.sh", description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--list", action="store_true", help="list the suites by tier and group")
+    parser.add_argument("--list", action="store_true", help="list the suites and their options by tier and group")
     parser.add_argument("--preset", choices=("release", "dev"), default="release",
                         help="the CMake preset to build and test (default: release)")
-    parser.add_argument("suites", nargs="*", metavar="SUITE", help="a tier, a group, or a suite from --list")
+    parser.add_argument("suites", nargs="*", metavar="SUITE[:OPTION]",
+                        help="a tier, a group, or a suite or option from --list")
     options = parser.parse_args()
     if options.list:
         list_suites()

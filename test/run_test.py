@@ -1,5 +1,6 @@
-"""Tests how test/run.py counts test cases and ends its jobs."""
+"""Tests how test/run.py chooses suites, counts test cases and ends its jobs."""
 
+import argparse
 import os
 import pathlib
 import select
@@ -11,7 +12,7 @@ import unittest
 
 import pytest
 
-from run import count_cases
+from run import GROUPS, choose_suites, count_cases, suites_and_options
 
 pytestmark = pytest.mark.without_graftd
 
@@ -39,6 +40,33 @@ jobs = [run.Job(name, [name], {exclusive}, {timeout_s}, run.REPOSITORY) for name
 run.SUITES = [run.Suite("fake", "manual", "", lambda build: jobs)]
 raise SystemExit(run.main())
 """
+
+
+class Choosing(unittest.TestCase):
+    def choose(self, *names):
+        return {suite.name: suite for suite in choose_suites(argparse.ArgumentParser(),
+                                                             argparse.Namespace(suites=names))}
+
+    def test_an_option_runs_with_its_own_group_and_not_with_its_suite(self):
+        self.assertEqual(list(self.choose("e2e")), ["e2e"])
+        self.assertEqual([name for name in self.choose("short", "extended") if ":" in name], [])
+        self.assertLessEqual({"e2e:no-threads", "e2e:restarts"}, set(self.choose("stress")))
+        self.assertLessEqual({"e2e:model-check", "e2e:prometheus"}, set(self.choose("compatibility")))
+
+    def test_an_option_has_its_own_setting_and_the_build_and_packages_of_its_suite(self):
+        suite, option = self.choose("e2e", "e2e:prometheus").values()
+        self.assertEqual((option.targets, option.packages), (suite.targets, (*suite.packages, "programs")))
+        self.assertEqual([job.environment for job in option.jobs(None)], [{"GRAFTD_PROMTOOL": "promtool"}])
+
+    def test_an_unknown_option_is_refused(self):
+        for name in ("e2e:long", "e2e:", "restarts"):
+            with self.subTest(name), self.assertRaises(SystemExit):
+                self.choose(name)
+
+    def test_every_suite_and_option_has_a_known_group_and_a_name_of_its_own(self):
+        names = [suite.name for suite in suites_and_options()]
+        self.assertEqual(len(names), len(set(names)))
+        self.assertLessEqual({suite.tier for suite in suites_and_options()}, set(GROUPS))
 
 
 class Counting(unittest.TestCase):
