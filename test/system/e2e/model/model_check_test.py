@@ -134,7 +134,7 @@ class UnderFaults(unittest.TestCase):
                              ["writes rejected at the quota"])
 
     # This tests the checker, and a rare bug of etcd must not fail the CI tests.
-    @unittest.skipUnless("GRAFTD_MODEL_CHECK_SECONDS" in os.environ, "it belongs to the suite model-check")
+    @unittest.skipUnless("GRAFTD_MODEL_CHECK_SECONDS" in os.environ, "it belongs to e2e:model-check")
     def test_etcd_matches_the_model_apart_from_known_bugs(self):
         program = shutil.which(os.environ.get("ETCD", "etcd"))
         if program is None:

@@ -17,7 +17,7 @@ MONITORING_DOC = os.path.join(REPOSITORY, "docs", "operations", "monitoring.md")
 
 
 def check_with_promtool(*arguments, stdin=""):
-    """Fails if the promtool that GRAFTD_PROMTOOL names, as in the suite `prometheus`, has an objection."""
+    """Fails if the promtool that GRAFTD_PROMTOOL names, as in `e2e:prometheus`, has an objection."""
     if program := os.environ.get("GRAFTD_PROMTOOL"):
         checked = subprocess.run([program, *arguments], input=stdin, capture_output=True, text=True,
                                  timeout=60, check=False)
