@@ -1,7 +1,6 @@
 #include "store/database_file.hpp"
 
 #include "store/data_directory.hpp"
-#include "store/small_file.hpp"
 
 #include <fmt/format.h>
 
@@ -74,16 +73,6 @@ void with_read_errors_translated(
     throw StoreError(fmt::format("cannot read {}: {}; fix the problem and start again",
                                  directory.path_of(name),
                                  error.what()));
-  }
-}
-
-// A directory with the file `members` has run with a supported version, whatever its log contains.
-void check_cluster_version(const DataDirectory& directory,
-                           std::string_view name,
-                           const Configuration& configuration) {
-  if (!configuration.members.empty() && configuration.version < cluster_version_min &&
-      !directory.contains("members")) {
-    throw_unknown_format(directory, name);
   }
 }
 

@@ -1,6 +1,5 @@
 #pragma once
 
-#include "core/cluster/configuration.hpp"
 #include "store/data_directory.hpp"
 #include "store/sqlite.hpp"
 
@@ -33,12 +32,6 @@ void with_read_errors_translated(
     const std::string& name,
     const std::function<void()>& read,
     const std::function<void(const std::string& problem)>& on_corruption);
-
-// Throws StoreError if `configuration`, which is stored in the file `name`, shows that the
-// directory has an unknown format: a cluster version whose entries this build would apply wrongly.
-void check_cluster_version(const DataDirectory& directory,
-                           std::string_view name,
-                           const Configuration& configuration);
 
 // Runs SQLite's quick_check and throws CorruptionError if the structure of any page is invalid.
 // Call it after the rows have been verified: it finds corruption outside the rows, which otherwise

@@ -77,8 +77,7 @@ bool are_valid_peer_urls(const std::vector<std::string>& urls);
 // Returns the "host:port" of `url`, or an empty string if it has none.
 std::string address_of_url(const std::string& url);
 
-// The oldest and the newest Configuration::version that this build supports.
-constexpr std::uint8_t cluster_version_min = 2;
+// The newest Configuration::version that this build supports.
 constexpr std::uint8_t cluster_version_max = 3;
 
 // The cluster membership: all voters and learners (thesis §4.1). It is empty on a server that has
@@ -92,8 +91,8 @@ struct Configuration {
   // True from the creation of a cluster until it first has no reason to await voters. No client has
   // written to a log whose latest configuration is forming (core/formation/formation.hpp).
   bool is_forming = false;
-  // The cluster version, which names the rules for applying later entries. All supported versions
-  // have the same rules. Only a configuration without members has the default.
+  // The cluster version, which names the rules for applying later entries. Every release has the
+  // same rules. Only a configuration without members has the default.
   std::uint8_t version = 1;
   bool operator==(const Configuration&) const = default;
 

@@ -8,6 +8,7 @@
 #include "core/kv/state_machine.hpp"
 
 #include <deque>
+#include <expected>
 #include <memory>
 #include <optional>
 #include <string_view>
@@ -86,10 +87,11 @@ struct SnapshotLoad {
   Digest history_digest{};  // The expected History::digest(), or 0 if the leader has sent none.
   StateMachine old_store{};
 
-  // The writer sets one of these. After an error, the old snapshot is still on disk, but must be
-  // opened again before it is written to.
-  std::optional<Snapshot> result{};
-  std::string error{};
+  // The writer sets this. After an error, the old snapshot is still on disk, but must be opened
+  // again before it is written to.
+  std::optional<std::expected<Snapshot, std::string>> result{};
+
+  bool has_failed() const { return result && !result->has_value(); }
 
   bool matches_history(const StateMachine& store) const {
     return history_digest == Digest{} || history_digest == store.history().digest();

@@ -421,7 +421,7 @@ std::optional<MemberReport> report_in_health(std::string_view body,
   // An unknown or missing state must not be mistaken for `serving`.
   const boost::json::object& fields = value->get_object();
   if (!parse_service_state(net::get_string(fields, "service")) ||
-      !fields.contains("service_states")) {
+      net::find_array(fields, "service_states") == nullptr) {
     return std::nullopt;
   }
   MemberReport report{

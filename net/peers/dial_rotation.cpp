@@ -9,9 +9,9 @@ void DialRotation::on_success() {
   round_ = {};
 }
 
-std::expected<void, DialFailure> DialRotation::advance(DialError error,
-                                                       const std::string& reason,
-                                                       bool was_rejected) {
+std::optional<DialFailure> DialRotation::on_failure(DialError error,
+                                                    const std::string& reason,
+                                                    bool was_rejected) {
   if (!round_.reasons.empty()) {
     round_.reasons += "; ";
   }
@@ -22,9 +22,9 @@ std::expected<void, DialFailure> DialRotation::advance(DialError error,
   }
   ++failed_attempts_;
   if (failed_attempts_ % addresses_.size() != 0) {
-    return {};
+    return std::nullopt;
   }
-  return std::unexpected(std::exchange(round_, {}));
+  return std::exchange(round_, {});
 }
 
 }  // namespace graftd::peers

@@ -3,7 +3,7 @@
 #include "core/cluster/dial_error.hpp"
 
 #include <cstddef>
-#include <expected>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -36,11 +36,10 @@ class DialRotation {
 
   // Makes the next attempt begin a new round at the first address.
   void on_success();
-  // Records that the current attempt has failed, and moves on to the next address. If the attempt
-  // was the last of its round, the round has failed, and the next one begins at the first address.
-  std::expected<void, DialFailure> advance(DialError error,
-                                           const std::string& reason,
-                                           bool was_rejected);
+  // Moves on to the next address. Returns the failures of the round if this attempt was its last.
+  std::optional<DialFailure> on_failure(DialError error,
+                                        const std::string& reason,
+                                        bool was_rejected);
 
  private:
   std::vector<std::string> addresses_;

@@ -94,12 +94,12 @@ bool FrameDecoder::check_header() {
     error_ = fmt::format(
         "a frame of {} bytes is longer than the limit of {}", get_u32(header), payload_bytes_max_);
   }
-  header_checked_ = error_.empty();
+  header_checked_ = !error_;
   return header_checked_;
 }
 
 std::optional<std::string_view> FrameDecoder::next() {
-  if (!error_.empty() || end_ - begin_ < frame_header_bytes) {
+  if (error_ || end_ - begin_ < frame_header_bytes) {
     return std::nullopt;
   }
   if (!header_checked_ && !check_header()) {

@@ -55,9 +55,9 @@ class FrameDecoder {
   // nullopt if more input is needed or if decoding has failed; error() distinguishes the two.
   std::optional<std::string_view> next();
 
-  // Returns why decoding failed (a checksum mismatch or an oversized frame), or an empty string if
-  // it has not. A failure is permanent.
-  const std::string& error() const { return error_; }
+  // Returns why decoding failed (a checksum mismatch or an oversized frame), if it has. A failure
+  // is permanent.
+  const std::optional<std::string>& error() const { return error_; }
 
   // Returns true if no undecoded bytes are buffered. A stream that ends while this is false was
   // truncated in the middle of a frame.
@@ -74,7 +74,7 @@ class FrameDecoder {
   std::size_t begin_ = 0;  // The offset of the first byte that next() has not consumed.
   std::size_t end_ = 0;    // The end of the received bytes.
   bool header_checked_ = false;
-  std::string error_;
+  std::optional<std::string> error_;
 };
 
 // The size limits and timeouts of peer connections.

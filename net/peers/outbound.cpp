@@ -343,11 +343,11 @@ void OutboundLink::fail(DialError error, const std::string& reason, bool rejecte
   if (draining_) {
     return close_and_drop();
   }
-  const auto advanced = rotation_.advance(error, reason, rejected);
+  const std::optional<DialFailure> failure = rotation_.on_failure(error, reason, rejected);
   schedule_redial();
   drop_queue(DropReason::down);
-  if (!advanced) {
-    handlers_.on_failure(advanced.error());
+  if (failure) {
+    handlers_.on_failure(*failure);
   }
 }
 

@@ -34,7 +34,7 @@ std::string receive_query_response(tls::ClientSocket& socket,
                                    tls::ClientSocket::Deadline deadline) {
   FrameDecoder decoder(query_response_bytes_max);
   std::string received;
-  while (decoder.error().empty()) {
+  while (!decoder.error()) {
     if (received.empty()) {
       received = socket.receive(deadline);
     }

@@ -198,8 +198,8 @@ void Stream::on_read(std::size_t bytes) {
       return;
     }
   }
-  if (!decoder_.error().empty()) {
-    return on_broken(decoder_.error());
+  if (decoder_.error()) {
+    return on_broken(*decoder_.error());
   }
   if (now - reported_at_ >= raft::MessageArriving::interval) {
     reported_at_ = now;

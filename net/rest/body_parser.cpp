@@ -31,7 +31,7 @@ class PairsHandler {
   explicit PairsHandler(const Limits& limits) : limits_(limits) {}
 
   std::vector<kv::PutOp> pairs;
-  std::optional<http::Response> rejection;
+  std::expected<void, http::Response> verdict;
 
   bool on_document_begin(error_code& /*ec*/) { return true; }
 
@@ -124,7 +124,7 @@ class PairsHandler {
 
  private:
   bool reject(http::Response response, error_code& ec) {
-    rejection = std::move(response);
+    verdict = std::unexpected(std::move(response));
     ec = json::error::extra_data;
     return false;
   }
@@ -186,8 +186,8 @@ std::expected<std::vector<kv::PutOp>, http::Response> parse_pairs(std::string_vi
   json::basic_parser<PairsHandler> parser(json::parse_options{}, limits);
   error_code ec;
   const std::size_t size = parser.write_some(false, body.data(), body.size(), ec);
-  if (parser.handler().rejection) {
-    return std::unexpected(*std::move(parser.handler().rejection));
+  if (!parser.handler().verdict) {
+    return std::unexpected(std::move(parser.handler().verdict).error());
   }
   if (ec || size != body.size()) {
     if (!net::is_text(body)) {

@@ -42,7 +42,7 @@ struct ProbeState {
   std::array<bool, check_names.size()> is_selected{};
   std::vector<std::string> excluded_alarms{};  // For /health.
 
-  std::array<std::string, check_names.size()> failures{};  // Empty for a check that passed.
+  std::array<std::expected<void, std::string>, check_names.size()> outcomes{};
   std::string health_reason{};  // Why /health fails, unless the reason is a failed read.
   std::string warning{};
   Service service{};
@@ -162,8 +162,8 @@ bool check_service(ProbeState& probe, Service service) {
     }
     const ProbeEffect effect = effect_of(state);
     for (const ProbeCheck check : effect.failed_checks) {
-      if (probe.failures[check].empty()) {
-        probe.failures[check] = reason_for(state);
+      if (probe.outcomes[check]) {
+        probe.outcomes[check] = std::unexpected(std::string(reason_for(state)));
       }
     }
     if (effect.failed_checks.empty() && probe.warning.empty()) {
@@ -172,20 +172,20 @@ bool check_service(ProbeState& probe, Service service) {
   }
   if (probe.is_health && service.is_withdrawn()) {
     // A restart would not help, so the form of /health that serves as a liveness probe passes.
-    probe.failures[serializable_read].clear();
+    probe.outcomes[serializable_read] = {};
   } else if (probe.is_health) {
     probe.health_reason = health_reason(probe, service);
   }
-  return probe.is_selected[linearizable_read] && probe.failures[linearizable_read].empty() &&
+  return probe.is_selected[linearizable_read] && probe.outcomes[linearizable_read] &&
          probe.health_reason.empty();
 }
 
 http::Response render_health(const ProbeState& probe) {
-  const std::string& failure =
-      probe.failures[probe.is_selected[linearizable_read] ? linearizable_read : serializable_read];
+  const auto& read =
+      probe.outcomes[probe.is_selected[linearizable_read] ? linearizable_read : serializable_read];
   std::string reason = probe.health_reason;
-  if (reason.empty() && !failure.empty()) {
-    reason = "RANGE ERROR:" + failure;
+  if (reason.empty() && !read) {
+    reason = "RANGE ERROR:" + read.error();
   }
   boost::json::object body{{"health", reason.empty() ? "true" : "false"}, {"reason", reason}};
   if (probe.is_verbose) {
@@ -208,10 +208,10 @@ http::Response render_checks(const ProbeState& probe) {
   std::string details;
   for (std::size_t check = 0; check < check_names.size(); ++check) {
     if (probe.is_selected[check]) {
-      const std::string_view failure = probe.failures[check];
-      has_passed = has_passed && failure.empty();
-      details += failure.empty() ? fmt::format("[+]{} ok\n", check_names[check])
-                                 : fmt::format("[-]{} failed: {}\n", check_names[check], failure);
+      const auto& outcome = probe.outcomes[check];
+      has_passed = has_passed && outcome;
+      details += outcome ? fmt::format("[+]{} ok\n", check_names[check])
+                         : fmt::format("[-]{} failed: {}\n", check_names[check], outcome.error());
     }
   }
   if (!probe.warning.empty() && !probe.route.is_anonymous) {
@@ -258,9 +258,9 @@ void Prober::handle(const Call& call,
   ProbeState probe = select_checks(call);
   probe.service = service;
   if (loop_stall >= loop_stall_max) {
-    probe.failures.fill(fmt::format(
+    probe.outcomes.fill(std::unexpected(fmt::format(
         "this node has made no progress for {} s; restart it and keep its log for a bug report",
-        loop_stall / std::chrono::seconds(1)));
+        loop_stall / std::chrono::seconds(1))));
     return respond(render_probe(probe));
   }
   if (call.route.key.starts_with("/livez")) {
@@ -278,9 +278,9 @@ void Prober::handle(const Call& call,
       return respond(render_probe(probe));
     }
     read([probe, respond](const std::expected<void, std::string>& outcome) mutable {
-      if (!outcome) {
-        probe.failures[linearizable_read] =
-            probe.route.is_anonymous ? withheld_reason : outcome.error();
+      probe.outcomes[linearizable_read] = outcome;
+      if (!outcome && probe.route.is_anonymous) {
+        probe.outcomes[linearizable_read] = std::unexpected(withheld_reason);
       }
       respond(render_probe(probe));
     });

@@ -329,11 +329,6 @@ std::unique_ptr<VerifiedLog> open_and_verify_log(DataDirectory& directory,
   auto log = std::make_unique<VerifiedLog>();
   read_log(directory, identity_file.value_or(IdentityFile{}), *log, memory_max);
   check_node_id(directory, log->identity.node, expected_node);
-  for (const Entry& entry : log->recovered.entries) {
-    if (const auto configuration = decode_configuration_entry(entry.payload)) {
-      check_cluster_version(directory, "raft.db", *configuration);
-    }
-  }
   if (identity_file) {
     check_against_identity_file(directory, *log, *identity_file);
   } else if (log->identity.incarnation.value > 0) {

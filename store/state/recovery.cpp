@@ -299,7 +299,6 @@ std::unique_ptr<VerifiedState> open_and_verify_state(DataDirectory& directory,
         check_format(database);
         state = std::make_unique<VerifiedState>(directory, std::move(database));
         state->row = read_snapshot_row(state->statements.read_snapshot);
-        check_cluster_version(directory, "state.db", state->row.metadata.configuration);
         check_origin(directory, state->row, identity, log_base);
         load_contents(*state, directory.load_progress(), memory_max);
       },

@@ -132,13 +132,13 @@ void SnapshotReplacer::load(kv::SnapshotLoad& load) {
   try {
     load.result = load_incoming(load);
   } catch (const CorruptionError& error) {
-    load.error = std::string("the snapshot failed verification: ") + error.what();
+    load.result = std::unexpected(std::string("the snapshot failed verification: ") + error.what());
   } catch (const SqliteError& error) {
-    load.error = std::string("the snapshot cannot be read: ") + error.what();
+    load.result = std::unexpected(std::string("the snapshot cannot be read: ") + error.what());
   } catch (const NoSpaceError& error) {
-    load.error = error.what();
+    load.result = std::unexpected(error.what());
   }
-  if (load.result) {
+  if (!load.has_failed()) {
     install();
   } else {
     begin_incoming(Source::leader);  // The reload may need the space.

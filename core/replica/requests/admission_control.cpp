@@ -46,19 +46,22 @@ class WriteSet {
         deleted_ranges_.add(del->range);
       }
     }
-    Result result;
-    for (auto it = operations.begin(); it != operations.end() && result; ++it) {
-      if (const auto* nested = std::get_if<kv::NestedTxn>(&*it)) {
-        result = insert(nested->nested.front());
+    for (const kv::Operation& operation : operations) {
+      if (const auto* nested = std::get_if<kv::NestedTxn>(&operation)) {
+        if (Result inserted = insert(nested->nested.front()); !inserted) {
+          return inserted;
+        }
       }
     }
-    for (auto it = operations.begin(); it != operations.end() && result; ++it) {
-      if (const std::string* key = kv::key_written_by(*it)) {
-        result = validate_put(*key);
+    for (const kv::Operation& operation : operations) {
+      if (const std::string* key = kv::key_written_by(operation)) {
+        if (Result valid = validate_put(*key); !valid) {
+          return valid;
+        }
         put_keys_.insert(*key);
       }
     }
-    return result;
+    return {};
   }
 
  private:
@@ -91,11 +94,12 @@ class WriteSet {
   // Looks up the elements of the smaller set in the larger one.
   Result validate_puts(const std::set<std::string_view>& keys) const {
     if (keys.size() <= put_keys_.size() + deleted_ranges_.size()) {
-      Result result;
-      for (auto key = keys.begin(); key != keys.end() && result; ++key) {
-        result = validate_put(*key);
+      for (const std::string_view key : keys) {
+        if (Result valid = validate_put(key); !valid) {
+          return valid;
+        }
       }
-      return result;
+      return {};
     }
     for (const std::string_view key : put_keys_) {
       if (keys.contains(key)) {

@@ -222,10 +222,11 @@ void SnapshotReceiver::load(StepContext& ctx, kv::StateMachine old_store) {
   const auto job = std::make_shared<kv::SnapshotLoad>(
       kv::SnapshotLoad{*incoming_->metadata, incoming_->history_digest, std::move(old_store)});
   disk_.write(ctx, job, [this, job](StepContext& later, const SnapshotWritten&) {
-    if (job->result) {
-      install(later, *std::move(job->result));
+    // A writer that finds its own files damaged reports that instead, and sets no result.
+    if (auto loaded = std::move(job->result).value_or(std::unexpected(""))) {
+      install(later, *std::move(loaded));
     } else {
-      on_load_failed(later, job->error);
+      on_load_failed(later, loaded.error());
     }
   });
 }

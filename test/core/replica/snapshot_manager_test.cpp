@@ -113,7 +113,7 @@ TEST_CASE_FIXTURE(SnapshotManagerFixture,
   CHECK_FALSE(state.is_loaded());
   CHECK(out.messages_after_persist.empty());
   const auto load = std::get<kv::SharedSnapshotLoad>(out.snapshot_write.value());
-  load->result = {load->metadata, store, {}};
+  load->result = kv::Snapshot{load->metadata, store, {}};
   finish_write();
   CHECK(restored);
   CHECK(state.index() == Index{9});

@@ -77,7 +77,7 @@ TEST_CASE("frames are decoded unchanged however the stream is split") {
       offset += size;
     }
     CHECK(decoded == payloads);
-    CHECK(decoder.error().empty());
+    CHECK_FALSE(decoder.error());
     CHECK(decoder.at_boundary());
   }
 }
@@ -93,7 +93,7 @@ TEST_CASE("every single-bit error is detected") {
     feed(decoder, corrupted);
     const auto decoded = drain(decoder);
     CHECK(decoded.size() == (bit / 8 < frame_header_bytes + 5 ? 0U : 1U));
-    CHECK(decoder.error().find("checksum mismatch") != std::string::npos);
+    CHECK(decoder.error().value().find("checksum mismatch") != std::string::npos);
   }
 }
 
@@ -106,7 +106,7 @@ TEST_CASE("a truncated stream yields only its complete frames") {
     FrameDecoder decoder;
     feed(decoder, std::string_view(stream).substr(0, size));
     CHECK(drain(decoder).size() == (size < boundary ? 0U : 1U));
-    CHECK(decoder.error().empty());
+    CHECK_FALSE(decoder.error());
     CHECK(decoder.at_boundary() == (size == 0 || size == boundary));
   }
 }
@@ -118,7 +118,7 @@ TEST_CASE("a payload may reach the size limit but not exceed it") {
   FrameDecoder decoder(99);
   feed(decoder, at_limit);
   CHECK_FALSE(decoder.next());
-  CHECK(decoder.error() == "a frame of 100 bytes is longer than the limit of 99");
+  CHECK(decoder.error().value() == "a frame of 100 bytes is longer than the limit of 99");
 }
 
 TEST_CASE("the decoder's buffer grows with the received bytes, not with the declared length") {
@@ -150,7 +150,7 @@ TEST_CASE("after an error the decoder yields no further frames") {
   append_frame("sound", valid_frame);
   feed(decoder, valid_frame);
   CHECK_FALSE(decoder.next());
-  CHECK_FALSE(decoder.error().empty());
+  CHECK(decoder.error());
 }
 
 }  // namespace graftd::peers

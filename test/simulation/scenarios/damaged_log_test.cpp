@@ -19,7 +19,7 @@ using std::chrono::seconds;
 using store::log::LogStore;
 
 Configuration three_voters() {
-  Configuration members{.members = {}, .version = cluster_version_max};
+  Configuration members;
   for (const std::string name : {"n0", "n1", "n2"}) {
     members.members[{name}] = replica::voter_at(name + ":1");
   }

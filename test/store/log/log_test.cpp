@@ -491,15 +491,13 @@ void make_old_member(const std::string& path) {
 
 const Member sole_voter{.role = MemberRole::voter, .raft_address = "h:1", .http_address = "h:2"};
 
-Configuration single_voter() {
-  return {.members = {{node0, sole_voter}}, .hash_key = {3, 4}, .version = cluster_version_max};
-}
-
 void force(LogStore& log) {
   raft::RecoveredLog recovered = log.release_recovered();
   log.force_new_cluster(
       {"new"},
-      formation::append_first_entries(recovered, single_voter(), kv::BumpRevision{.amount = 7}));
+      formation::append_first_entries(recovered,
+                                      {.members = {{node0, sole_voter}}, .hash_key = {3, 4}},
+                                      kv::BumpRevision{.amount = 7}));
 }
 
 }  // namespace
@@ -522,8 +520,10 @@ TEST_CASE("a forced new cluster keeps all entries and has one voter, a new ID an
   CHECK(recovered.hard_state == raft::HardState{{8}, std::nullopt});
   REQUIRE(recovered.entries.size() == 5);
   CHECK(recovered.entries.back().term == Term{8});
+  Configuration single_voter{.members = {}, .hash_key = {3, 4}};
+  single_voter.members[node0] = sole_voter;
   CHECK(kv::decode_command(recovered.entries.at(3).payload) ==
-        kv::Command(kv::ChangeConfiguration{single_voter()}));
+        kv::Command(kv::ChangeConfiguration{single_voter}));
   CHECK(kv::decode_command(recovered.entries.at(4).payload) ==
         kv::Command(kv::BumpRevision{.amount = 7}));
 }

@@ -127,20 +127,6 @@ TEST_CASE("a newer format is rejected without being reported as corruption") {
   CHECK(read_files(scratch / "data") == before);
 }
 
-TEST_CASE("a log of an unsupported cluster version is rejected as an unknown format") {
-  const ScratchDirectory scratch;
-  {
-    store::DataDirectory directory(scratch / "data");
-    LogStore log = LogStore::create(directory, new_identity("node0"), raft::RecoveredLog());
-    const Configuration configuration{.members = {{node0, {}}}, .version = cluster_version_min - 1};
-    const std::string payload(encode_configuration_entry(configuration).view());
-    log.write({.entries = {entry_after({}, {3}, payload)}, .hard_state = stored_hard_state});
-  }
-  const Files before = read_files(scratch / "data");
-  CHECK(open_error_at(scratch / "data").contains("has an unknown format"));
-  CHECK(read_files(scratch / "data") == before);
-}
-
 TEST_CASE("D3: a bit flip anywhere in raft.db is detected or harmless") {
   const ScratchDirectory scratch;
   make_log(scratch / "data");

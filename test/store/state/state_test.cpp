@@ -184,8 +184,7 @@ TEST_CASE("a snapshot from the leader replaces the files only after it has been 
       store.write(chunk);
     }
     store.write(load);
-    CHECK(load->result.has_value() == is_intact);
-    CHECK(load->error.empty() == is_intact);
+    CHECK(load->result.value().has_value() == is_intact);
     while (store.run_maintenance(0)) {
     }
     CHECK(store.value_usage().values == 1);

@@ -69,7 +69,7 @@ void fuzz_payload(std::string_view bytes) {
 // Feeds `bytes` to a frame decoder in chunks of at most `chunk_bytes`, and fuzzes each payload.
 void fuzz_stream(std::string_view bytes, std::size_t chunk_bytes) {
   peers::FrameDecoder decoder(1 << 16);
-  while (!bytes.empty() && decoder.error().empty()) {
+  while (!bytes.empty() && !decoder.error()) {
     const auto space = decoder.input_buffer();
     const std::size_t count = std::min({bytes.size(), space.size(), chunk_bytes});
     std::copy_n(bytes.begin(), count, space.begin());

@@ -365,12 +365,12 @@ void Disk::load_incoming(kv::SnapshotLoad& load) const {
     });
     load.result = std::move(snapshot);
   } catch (const InvariantViolation& violation) {
-    load.error = violation.what();
+    load.result = std::unexpected(violation.what());
   }
 }
 
 void Disk::save(const kv::SharedSnapshotLoad& load) {
-  if (load->error.empty()) {
+  if (!load->has_failed()) {
     install_incoming(load->metadata);
   }
 }

@@ -9,7 +9,7 @@ namespace graftd::sim {
 // Returns the metadata of the full snapshot with which `write` replaces the stored one, or null.
 inline const kv::SnapshotMetadata* replacement_in(const kv::SnapshotWrite& write) {
   if (const auto* load = std::get_if<kv::SharedSnapshotLoad>(&write)) {
-    return (*load)->error.empty() ? &(*load)->metadata : nullptr;
+    return (*load)->has_failed() ? nullptr : &(*load)->metadata;
   }
   const auto* chunk = std::get_if<kv::SnapshotChunk>(&write);
   if (chunk == nullptr || !chunk->metadata || chunk->source == kv::SnapshotChunk::Source::leader) {

@@ -452,6 +452,7 @@ TEST_CASE("public reports show a lost quorum unless a member may have a leader")
   CHECK(verdict_of({lost, serving}).level == Level::warn);
   CHECK_FALSE(health::report_in_health(R"({"health":"true"})", "a", 0));
   CHECK_FALSE(health::report_in_health(R"({"service":"no_leader"})", "a", 0));
+  CHECK_FALSE(health::report_in_health(R"({"service":"no_leader","service_states":null})", "a", 0));
   CHECK_FALSE(health::report_in_health(R"({"service":"x","service_states":["x"]})", "a", 0));
 }
 
