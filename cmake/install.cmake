@@ -24,7 +24,8 @@ endfunction()
 
 # CMake runs the rules in this order, so every file is printed before the first one is installed.
 set(man_pages "")
-foreach(page graftd graftd-node graftd-client graftd-vizor graftd-chaos graftd-cert)
+foreach(page graftd graftd-node graftd-client graftd-vizor graftd-chaos graftd-demo graftd-archive graftd-restore
+             graftd-export graftd-etcdutl graftd-cert graftd-version) # install_test.py compares them with the program's.
   graftd_print(${page}.1 man ${page})
   list(APPEND man_pages ${printed}/${page}.1)
 endforeach()

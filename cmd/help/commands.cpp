@@ -8,6 +8,7 @@
 #include "cmd/subcommands.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <ostream>
 
@@ -51,9 +52,8 @@ int print_man_page(const cli::Invocation& invocation) {
                                     ? &graftd
                                     : find_program_for_page(graftd, invocation.operands.front());
   if (program == nullptr || invocation.operands.size() > 1) {
-    throw cli::UsageError(
-        "expected one of the pages graftd, graftd-node, graftd-client, graftd-vizor, graftd-cert "
-        "or graftd-chaos: graftd man graftd-node");
+    throw cli::UsageError(fmt::format("expected one of the pages {}: graftd man graftd-node",
+                                      fmt::join(man_page_names(graftd), ", ")));
   }
   invocation.streams.out << render_man_page(graftd, *program, man_page_date());
   return 0;
@@ -104,7 +104,7 @@ void add_help_commands(cli::Command& graftd) {
   graftd.add_command(completion, print_completion_script).require_subcommand();
   graftd.add_command({.name = "man",
                       .operands = "[PAGE]",
-                      .summary = "print a manual page: graftd, node, client, vizor, chaos or cert",
+                      .summary = "print the manual page of graftd, or of a command such as node",
                       .examples = "graftd man node | man -l -"},
                      print_man_page);
   graftd.add_command(

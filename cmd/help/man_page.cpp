@@ -135,21 +135,25 @@ std::string program_entries(const cli::Command& graftd) {
 
 std::string see_also_entries(const cli::Command& graftd, const std::string& page) {
   std::vector<std::string> references;
-  const auto add_reference = [&](const std::string& name) {
+  for (const std::string& name : man_page_names(graftd)) {
     if (name != page) {
       references.push_back(fmt::format(".BR {} (1)", escape_roff(name)));
-    }
-  };
-  add_reference("graftd");
-  for (const cli::Command* program : graftd.commands()) {
-    if (has_page(*program)) {
-      add_reference("graftd-" + program->name());
     }
   }
   return fmt::format("{}\n", fmt::join(references, ",\n"));
 }
 
 }  // namespace
+
+std::vector<std::string> man_page_names(const cli::Command& graftd) {
+  std::vector<std::string> names = {"graftd"};
+  for (const cli::Command* program : graftd.commands()) {
+    if (has_page(*program)) {
+      names.push_back("graftd-" + program->name());
+    }
+  }
+  return names;
+}
 
 std::string render_man_page(const cli::Command& graftd,
                             const cli::Command& program,

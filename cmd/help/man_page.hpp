@@ -9,6 +9,9 @@ class Command;
 
 namespace graftd::help {
 
+// Returns the names of all man pages of the root command `graftd`, such as "graftd-node".
+std::vector<std::string> man_page_names(const cli::Command& graftd);
+
 // Returns the man page (section 1, in roff) for `program`, which is either the root command
 // `graftd` or a top-level command such as `client`. `date` has the form "2026-01-31".
 std::string render_man_page(const cli::Command& graftd,

@@ -6,11 +6,12 @@
 
 namespace graftd::net {
 
-// Reads the monotonic clock.
-inline Instant instant_now() {
-  return Instant(
-      std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now().time_since_epoch()));
+inline Instant to_instant(std::chrono::steady_clock::time_point time) {
+  return Instant(std::chrono::duration_cast<Duration>(time.time_since_epoch()));
 }
+
+// Reads the monotonic clock.
+inline Instant instant_now() { return to_instant(std::chrono::steady_clock::now()); }
 
 // Reads the wall clock.
 inline WallInstant wall_now() {

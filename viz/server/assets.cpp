@@ -49,7 +49,8 @@ std::optional<std::string> read_asset_file(const std::string& directory, std::st
     return std::nullopt;
   }
   constexpr std::size_t asset_bytes_max = 64 << 20;
-  return store::read_file(file_path, asset_bytes_max).value_or("");
+  auto bytes = store::read_file(file_path, asset_bytes_max);
+  return bytes ? std::optional(*std::move(bytes)) : std::nullopt;
 }
 
 std::optional<std::string> find_embedded(std::string_view path) {

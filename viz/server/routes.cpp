@@ -342,7 +342,8 @@ void Server::Impl::handle_store(const http::Request& request, const http::Respon
 
 http::Response Server::Impl::handle_members() const {
   json::object body = event_log.members_json_at(display_time_us());
-  body["pull_error"] = string_value(pull_collector != nullptr ? pull_collector->failure() : "");
+  body["pull_error"] =
+      string_value(pull_collector != nullptr ? pull_collector->find_failure().value_or("") : "");
   return ok_response(body);
 }
 

@@ -149,10 +149,11 @@ std::expected<void, std::string> contact_voter(const Options& options,
         voters.clients.push_back(std::move(client));
         return {};
       }
-      error = run_survey(options, {{{address_of_url(url)}}, {}, voter_timeout}).errors;
-      if (error.empty()) {
+      const SurveyResult survey = run_survey(options, {{{address_of_url(url)}}, {}, voter_timeout});
+      if (!survey.reports.empty()) {
         return {};
       }
+      error = survey.errors;
     }
   }
   return std::unexpected(error);

@@ -23,10 +23,6 @@ namespace graftd::node {
 
 namespace {
 
-Instant to_instant(std::chrono::steady_clock::time_point time) {
-  return Instant(std::chrono::duration_cast<Duration>(time.time_since_epoch()));
-}
-
 auth::RequiredPermission permission_for(const http::Request& request,
                                         const auth::AuthService& auth_service) {
   if (auth_service.rules().anyone_may_read_metrics && request.path == "/metrics") {
@@ -194,7 +190,7 @@ void HttpRouter::handle_api_request(const AuthContextPtr& auth_context,
                                     http::Request&& request,
                                     http::Responder&& respond,
                                     bool is_monitoring) {
-  const Instant received_at = to_instant(request.started_at);
+  const Instant received_at = net::to_instant(request.started_at);
   std::shared_ptr<net::ClientAccount> account = request.account;
   const std::shared_ptr<net::RequestMeter> meter = request.meter;
   auto parsed = rest::parse_request(std::move(request), limits_);

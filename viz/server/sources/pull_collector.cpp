@@ -43,18 +43,18 @@ PullCollector::PullCollector(boost::asio::io_context& loop,
   tick();
 }
 
-std::string PullCollector::failure() const {
-  std::string text;
+std::optional<std::string> PullCollector::find_failure() const {
+  std::optional<std::string> failure;
   for (const auto& [address, endpoint] : endpoints_) {
-    if (endpoint.last.error.empty()) {
-      return "";
+    if (endpoint.last.outcome) {
+      return std::nullopt;
     }
     // A member's own error says more than a failure to reach another member.
-    if (text.empty() || endpoint.last.has_response) {
-      text = endpoint.last.error;
+    if (!failure || endpoint.last.has_response) {
+      failure = endpoint.last.outcome.error();
     }
   }
-  return text;
+  return failure;
 }
 
 void PullCollector::tick() {
@@ -134,7 +134,7 @@ void PullCollector::start_pull(const HostPort& address, Endpoint& endpoint) {
       pull.position = parse_number<std::uint64_t>(*position).value_or(0);
       pull.lines = std::move(result->body);
     } else {
-      pull.error = error_text(result);
+      pull.outcome = std::unexpected(error_text(result));
       pull.is_denied = is_denial(result);
     }
     boost::asio::post(loop_, [this, address, alive, pull = std::move(pull)]() mutable {
@@ -153,14 +153,14 @@ void PullCollector::on_pull(const std::string& address, Pull pull) {
   if (!pull.lines.empty()) {
     endpoint.next_probe = now + probe_after;
   }
-  if (!pull.error.empty()) {
+  if (!pull.outcome) {
     endpoint.next_pull += pull.is_denied ? denied_pull_pause : Duration{};
-    if (endpoint.last.error.empty() || pull.is_denied != endpoint.last.is_denied) {
-      env_.logger(
-          LogNotice::warning("cannot pull events", {{"address", address}, {"error", pull.error}}));
+    if (endpoint.last.outcome || pull.is_denied != endpoint.last.is_denied) {
+      env_.logger(LogNotice::warning("cannot pull events",
+                                     {{"address", address}, {"error", pull.outcome.error()}}));
     }
   } else {
-    if (!endpoint.has_tried || !endpoint.last.error.empty()) {
+    if (!endpoint.has_tried || !endpoint.last.outcome) {
       env_.logger(
           LogNotice::info("pulling events", {{"address", address}, {"member", pull.member}}));
     }

@@ -10,9 +10,11 @@
 
 #include <chrono>
 #include <cstdint>
+#include <expected>
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 
 namespace graftd::viz::sources {
@@ -35,8 +37,8 @@ class PullCollector final : public Source {
                 Env env,
                 ProbeCallback on_probe);
 
-  // Returns why no member can be read, or an empty string if one can or none has been tried.
-  std::string failure() const;
+  // Returns why no member can be read, or nullopt if one can or has not been tried.
+  std::optional<std::string> find_failure() const;
 
  private:
   using Clock = std::chrono::steady_clock;
@@ -50,7 +52,7 @@ class PullCollector final : public Source {
     std::uint64_t after = 0;  // The position that was requested.
     std::uint64_t position = 0;
     std::string lines{};
-    std::string error{};
+    std::expected<void, std::string> outcome{};
     bool has_response = false;
     bool is_denied = false;
   };

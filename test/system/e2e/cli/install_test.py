@@ -36,7 +36,7 @@ def test_an_installation_is_complete_and_works_without_the_build(build, tmp_path
     assert result.returncode == 0, result.stderr
 
     pages = re.search(r"one of the pages (.*?):", run_graftd("man", "unknown").stderr.decode())[1]
-    man_pages = {f"share/man/man1/{page}.1": page for page in re.split(", | or ", pages)}
+    man_pages = {f"share/man/man1/{page}.1": page for page in pages.split(", ")}
     installed = files_in(prefix)
     assert installed == {"bin/graftd", *man_pages, *COMPLETIONS}
     assert set((build / "install_manifest.txt").read_text().splitlines()) == {f"{prefix}/{name}" for name in installed}
