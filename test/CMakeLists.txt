@@ -60,7 +60,7 @@ function(graftd_test_module module)
 endfunction()
 
 graftd_test_module(core)
-graftd_test_module(core/event)
+graftd_test_module(core/event LIBRARIES graftd_core_raft)
 graftd_test_module(core/kv)
 graftd_test_module(core/raft)
 graftd_test_module(core/replica)
