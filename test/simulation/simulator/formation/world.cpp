@@ -115,7 +115,8 @@ Directory World::make_restored_directory(const Machine& machine,
       content,
       {.members = {{machine.settings.name, own_member(machine, storage_id)}},
        .hash_key = hash_key,
-       .is_forming = true});
+       .is_forming = true,
+       .version = cluster_version_max});
   return {{.stage = Record::Stage::restored,
            .lineage = {.backup_id = backup_id},
            .backup_members = backup_members},
@@ -423,7 +424,8 @@ void World::execute(Machine& machine, const formation::Decision& decision, const
       history.on_forced(machine, old_cluster);
       begin_cluster(machine,
                     {.members = {{machine.settings.name, own_member(machine, storage_id)}},
-                     .hash_key = hash_key});
+                     .hash_key = hash_key,
+                     .version = cluster_version_max});
       break;
     }
   }
