@@ -143,6 +143,7 @@ std::vector<ActiveNodeFault> parse_link_faults(const json::object& body, const s
     }
   }
   std::vector<ActiveNodeFault> faults;
+  faults.reserve(links.size());
   for (const ActiveLinkFault& fault : links) {
     faults.push_back(
         {.id = fault.link.id,

@@ -3,9 +3,9 @@
 #include "cmd/cli/parsing/config_file.hpp"
 #include "cmd/cli/parsing/environment.hpp"
 #include "cmd/cli/parsing/flag_values.hpp"
+#include "core/text/ascii.hpp"
 #include "core/text/number.hpp"
 
-#include <boost/algorithm/string/classification.hpp>
 #include <boost/algorithm/string/trim.hpp>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -53,7 +53,7 @@ std::string flag_value(const std::string& name,
     if (!argv[i].starts_with('-')) {
       continue;
     }
-    const std::string flag = boost::trim_left_copy_if(argv[i], boost::is_any_of("-"));
+    const std::string flag = boost::trim_left_copy_if(argv[i], is_char_of("-"));
     if (flag.starts_with(name + "=")) {
       return flag.substr(name.size() + 1);
     }

@@ -1,6 +1,7 @@
 #include "cmd/chaos/tool_errors.hpp"
 
-#include <boost/algorithm/string/classification.hpp>
+#include "core/text/ascii.hpp"
+
 #include <boost/algorithm/string/trim.hpp>
 #include <fmt/format.h>
 
@@ -107,7 +108,7 @@ struct Failure {
 };
 
 std::string first_line(const std::string& text) {
-  const std::string trimmed = boost::trim_left_copy_if(text, boost::is_any_of("\n "));
+  const std::string trimmed = boost::trim_left_copy_if(text, is_char_of("\n "));
   return trimmed.substr(0, trimmed.find('\n'));
 }
 

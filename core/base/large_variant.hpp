@@ -43,6 +43,3 @@ template <class Base>
 LargeVariant<Base>::~LargeVariant() = default;
 
 }  // namespace graftd
-
-template <class Base>
-struct std::variant_size<graftd::LargeVariant<Base>> : std::variant_size<Base> {};

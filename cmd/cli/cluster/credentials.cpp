@@ -1,12 +1,12 @@
 #include "cmd/cli/cluster/credentials.hpp"
 
 #include "cmd/cli/parsing/command.hpp"
+#include "core/text/ascii.hpp"
 #include "net/encoding/text.hpp"
 #include "net/encoding/url_userinfo.hpp"
 #include "net/tls/certificates.hpp"
 #include "store/files/read_file.hpp"
 
-#include <boost/algorithm/string/classification.hpp>
 #include <boost/algorithm/string/trim.hpp>
 #include <fmt/format.h>
 
@@ -37,7 +37,7 @@ SharedCredentials& shared_credentials() {
 
 // Strips trailing whitespace. Throws UsageError if the rest is empty or not printable ASCII.
 std::string checked_token(const std::string& flag, std::string token) {
-  boost::trim_right_if(token, boost::is_any_of(" \t\r\n"));
+  boost::trim_right_if(token, is_char_of(" \t\r\n"));
   if (token.empty() || std::ranges::any_of(token, [](char c) { return c <= ' ' || c > '~'; })) {
     throw UsageError(flag + ": invalid token; expected the form ID.SECRET");
   }

@@ -1,10 +1,10 @@
 #include "cmd/cli/parsing/config_file.hpp"
 
+#include "core/text/ascii.hpp"
 #include "core/text/json_writer.hpp"
 #include "net/encoding/text.hpp"
 #include "store/files/read_file.hpp"
 
-#include <boost/algorithm/string/classification.hpp>
 #include <boost/algorithm/string/trim.hpp>
 #include <fmt/format.h>
 
@@ -13,9 +13,7 @@
 namespace graftd::cli {
 namespace {
 
-std::string trim(const std::string& text) {
-  return boost::trim_copy_if(text, boost::is_any_of(" \t\r"));
-}
+std::string trim(const std::string& text) { return boost::trim_copy_if(text, is_char_of(" \t\r")); }
 
 // Removes a trailing comment. A '#' begins one only at the start of a word and outside quotes,
 // because an address may contain '#'. An apostrophe is a quote only in a value that begins with
@@ -56,7 +54,7 @@ std::expected<Setting, std::string> parse_line(const std::string& line,
                     location,
                     truncate_utf8(line, quoted_bytes_max)));
   }
-  return Setting{.name = boost::trim_left_copy_if(name, boost::is_any_of("-")),
+  return Setting{.name = boost::trim_left_copy_if(name, is_char_of("-")),
                  .value = value,
                  .location = location};
 }

@@ -6,7 +6,6 @@
 #include "core/time/timestamp.hpp"
 #include "net/loop/clock.hpp"
 
-#include <boost/algorithm/string/classification.hpp>
 #include <boost/algorithm/string/predicate.hpp>
 #include <boost/algorithm/string/split.hpp>
 #include <boost/algorithm/string/trim.hpp>
@@ -48,9 +47,9 @@ std::optional<std::uint64_t> parse_between(std::string_view text,
 // Returns the items between `separators`, including empty ones, without surrounding whitespace.
 std::vector<std::string> list_items(std::string_view text, const char* separators) {
   std::vector<std::string> items;
-  boost::split(items, text, boost::is_any_of(separators));
+  boost::split(items, text, is_char_of(separators));
   for (std::string& item : items) {
-    boost::trim_if(item, boost::is_any_of(list_whitespace));
+    boost::trim_if(item, is_char_of(list_whitespace));
   }
   return items;
 }
@@ -91,7 +90,7 @@ std::string suggest_unit(std::string_view number) {
 void reject_unsupported_unit(const std::string& flag, const std::string& text) {
   const std::string number(text.begin(), std::ranges::find_if_not(text, is_digit));
   const std::string suffix =
-      to_lower(boost::trim_left_copy_if(text.substr(number.size()), boost::is_any_of(" ")));
+      to_lower(boost::trim_left_copy_if(text.substr(number.size()), is_char_of(" ")));
   for (const SizeUnit& unit : size_units) {
     const std::string initial{to_lower(unit.name.front())};
     if (!number.empty() && (suffix == initial || suffix == initial + "b")) {

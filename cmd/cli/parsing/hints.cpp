@@ -3,7 +3,6 @@
 #include "cmd/cli/parsing/command.hpp"
 #include "core/text/ascii.hpp"
 
-#include <boost/algorithm/string/classification.hpp>
 #include <boost/algorithm/string/trim.hpp>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -113,7 +112,7 @@ std::string similar_flag(const Command& command, const std::string& name) {
 
 std::string unknown_flag_message(const Command& command, const std::string& argument) {
   const std::string typed = argument.substr(0, argument.find('='));
-  const std::string name = boost::trim_left_copy_if(typed, boost::is_any_of("-"));
+  const std::string name = boost::trim_left_copy_if(typed, is_char_of("-"));
   const std::string error = fmt::format("unknown flag {}; ", typed);
   if (command.parent() == nullptr && !command.commands().empty()) {
     return error + "flags follow the command, as in `graftd node -id node0 ~/node0`";

@@ -1,10 +1,10 @@
 #include "cmd/cli/terminal/output.hpp"
 
+#include "core/text/ascii.hpp"
 #include "core/text/json_writer.hpp"
 #include "net/encoding/base64.hpp"
 #include "net/encoding/json_text.hpp"
 
-#include <boost/algorithm/string/classification.hpp>
 #include <boost/algorithm/string/trim.hpp>
 #include <boost/json.hpp>
 
@@ -30,7 +30,7 @@ std::string format_table(std::vector<Row> rows) {
       const bool is_last = i + 1 == row.size();
       text += row[i] + (is_last ? "" : std::string(widths[i] - row[i].size() + 2, ' '));
     }
-    boost::trim_right_if(text, boost::is_any_of(" "));
+    boost::trim_right_if(text, is_char_of(" "));
     text += "\n";
   }
   return text;

@@ -1,8 +1,8 @@
 #include "viz/server/ingest/json_splitter.hpp"
 
+#include "core/text/ascii.hpp"
 #include "net/encoding/text.hpp"
 
-#include <boost/algorithm/string/classification.hpp>
 #include <boost/algorithm/string/trim.hpp>
 
 #include <algorithm>
@@ -122,8 +122,8 @@ std::string_view JsonSplitter::next_line() {
 }
 
 std::string_view clean_line(std::string_view line) {
-  line = boost::trim_right_copy_if(line, boost::is_any_of("\r\n"));
-  line = boost::trim_left_copy_if(line, boost::is_any_of("\r"));
+  line = boost::trim_right_copy_if(line, is_char_of("\r\n"));
+  line = boost::trim_left_copy_if(line, is_char_of("\r"));
   while (skip_echo(line) || skip_control_sequence(line)) {
   }
   return line;

@@ -1,5 +1,6 @@
 #include "viz/server/ingest/native.hpp"
 
+#include "core/text/ascii.hpp"
 #include "core/text/json_writer.hpp"
 #include "viz/event.hpp"
 #include "viz/health/timeline/observation.hpp"
@@ -7,7 +8,6 @@
 #include "viz/server/ingest/event_description.hpp"
 #include "viz/server/ingest/fault_description.hpp"
 
-#include <boost/algorithm/string/classification.hpp>
 #include <boost/algorithm/string/trim.hpp>
 #include <boost/json/monotonic_resource.hpp>
 #include <boost/json/serialize.hpp>
@@ -225,7 +225,7 @@ std::optional<StoredEvent> parse_native_event(const json::object& object, std::s
 }
 
 std::optional<StoredEvent> parse_event_line(std::string_view line) {
-  line = boost::trim_right_copy_if(line, boost::is_any_of("\r\n"));
+  line = boost::trim_right_copy_if(line, is_char_of("\r\n"));
   json::monotonic_resource storage;
   const std::optional<json::value> value = parse_json(line, &storage);
   if (!value || !value->is_object()) {

@@ -103,7 +103,8 @@ TEST_CASE("a message has the same ID in its send, receive and drop events") {
 }
 
 TEST_CASE("every event type survives encoding and parsing") {
-  const auto bodies = all_bodies(std::make_index_sequence<std::variant_size_v<event::Body>>());
+  const auto bodies =
+      all_bodies(std::make_index_sequence<std::variant_size_v<event::Body::Variant>>());
   for (const event::Body& body : bodies) {
     const event::Event event = event_with(body);
     const std::string line = encode_line(event);
