@@ -139,7 +139,7 @@ def test_members_that_are_full_of_watchers_and_data_survive_a_snapshot(limit_mem
         behind.process.send_signal(signal.SIGCONT)
         behind.wait_for("the catch-up", lambda: (behind.status() or {}).get("applied_index", 0) >= index,
                         DEADLINE_S, 0.5)
-        assert "received snapshot" in behind.log()
+        behind.wait_for("the snapshot in the log", lambda: "received snapshot" in behind.log())
         keep_alive(fleets)
 
         revision = header_revision(call(leader, "/etcdserverpb.KV/DeleteRange", prefix_range(b"d")))
