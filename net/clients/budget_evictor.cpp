@@ -49,7 +49,7 @@ bool Evictor::evict_largest(Sum sum,
   }
   Pool& pool = tree_.tally_now(sum);
   const std::size_t measure = counter_of(resource);
-  if (spared != nullptr) {  // It cannot be evicted, so it must not attract the choice.
+  if (spared != nullptr) {  // A spared consumer's holdings must not decide the victim.
     const std::size_t own =
         std::min(spared->holdings.held(measure), spared->address_node->held[measure]);
     spared->address_node->held[measure] -= own;

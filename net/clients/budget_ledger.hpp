@@ -51,7 +51,7 @@ constexpr bool is_released_by_eviction(Resource resource) {
 // end, which the scheduler bounds. It therefore has its own sum, and causes no further evictions.
 enum Sum : std::uint8_t { anonymous_sum, authenticated_sum, evicted_sum, sum_count };
 
-// What all accounts hold together, and the limits on that. Thread-safe; takes no lock.
+// The totals of all accounts' holdings, and their limits. Thread-safe; takes no lock.
 class Ledger {
  public:
   // `options` must outlive this object.

@@ -4,7 +4,7 @@
 
 namespace graftd::net::accounting {
 
-// What only the guarantee has allowed must not cause refusals.
+// The overdraft, which is memory that only the guarantee has allowed, must not cause refusals.
 bool MemoryGauge::fits_small_call(std::size_t bytes) const {
   return used() + bytes <= percent_of_limit(small_percent) + overdraft();
 }

@@ -21,7 +21,7 @@ inline constexpr std::size_t request_divisor = 3;
 // The number of kinds of MemoryUse that requests wait for: all but `lasting`.
 inline constexpr std::size_t awaited_use_count = memory_use_count - 1;
 
-// Tells how full the memory of the authenticated connections is. All amounts are in bytes.
+// Reports how full the memory of the authenticated connections is. All amounts are in bytes.
 // Thread-safe; takes no lock.
 class MemoryGauge {
  public:

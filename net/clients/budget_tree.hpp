@@ -21,7 +21,7 @@ namespace graftd::net::accounting {
 
 using Clock = std::chrono::steady_clock;
 
-// What an ordinary connection holds while it makes a small request. A connection within these
+// The holdings of an ordinary connection during a small request. A connection within these
 // amounts is not a victim because of its size alone.
 inline constexpr ResourceAmounts modest_amounts{.memory = 256 << 10,
                                                 .connections = 1,

@@ -13,7 +13,7 @@
 
 namespace graftd::net {
 
-// What a client can hold.
+// The kinds of resources that a client can hold.
 enum class Resource : std::uint8_t {
   // Bytes of memory: buffers, parsed requests, watch registrations and unsent responses.
   memory,

@@ -76,7 +76,7 @@ void Charge::reset() {
 // ---- Turn ----
 
 void Turn::Leave::operator()(Place* place) const {
-  const std::unique_ptr<Place> owner(place);  // It keeps the budget alive until after the unlock.
+  const std::unique_ptr<Place> owner(place);  // Keeps the budget alive until after the unlock.
   const std::lock_guard lock(place->budget->mutex_);
   place->budget->waiters_.leave(place->use, place->ticket);
 }

@@ -15,7 +15,7 @@
 #include <string_view>
 #include <utility>
 
-// What one connection holds of a ClientBudget. Include client_budget.hpp, which explains the rules.
+// One connection's share of a ClientBudget. Include client_budget.hpp, which explains the rules.
 
 namespace graftd::net {
 
@@ -51,7 +51,7 @@ class Charge {
       : account_(std::move(account)), counter_(counter), amount_(amount) {}
 
   std::shared_ptr<ClientAccount> account_;
-  std::size_t counter_ = 0;  // Of the account's accounting::Holdings.
+  std::size_t counter_ = 0;  // An index into the account's accounting::Holdings.
   std::size_t amount_ = 0;
 };
 

@@ -151,7 +151,7 @@ struct RepeatedWarning {
 // The state of the NOSPACE alarm.
 enum class SpaceAlarm : std::uint8_t {
   none,
-  automatic,  // It ends by itself once there is room.
+  automatic,  // The alarm ends by itself once there is room.
   strict,     // The quota is strict, so the alarm lasts until an operator disarms it.
   manual,     // An operator has raised it.
 };

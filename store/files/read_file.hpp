@@ -11,7 +11,7 @@
 namespace graftd::store {
 
 struct ReadError {
-  std::error_code code;  // It is std::errc::file_too_large for more than `bytes_max` bytes.
+  std::error_code code;  // std::errc::file_too_large if the input exceeds `bytes_max`.
   std::size_t bytes_max = 0;
 
   // Returns the rest of a sentence whose subject is the input, such as "exceeds 64 KiB" or "cannot

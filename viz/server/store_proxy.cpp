@@ -27,7 +27,7 @@ using MemberResult = sources::ClusterAccess::Result;
 constexpr Duration member_probe_timeout = std::chrono::milliseconds(1500);
 constexpr Duration store_response_timeout = std::chrono::seconds(32);
 
-// What the probes of a member have shown, from worst to best.
+// The result of probing a member, from worst to best.
 enum class Reach : std::uint8_t {
   silent,
   misconfigured,  // Connecting fails for a lasting reason, which the viewer should see.

@@ -29,7 +29,7 @@ auth::RequiredPermission permission_for(const http::Request& request,
     return auth::RequiredPermission::none;
   }
   if (request.path == "/chaos/damage") {
-    return auth::RequiredPermission::admin;  // It destroys data, and tells which keys exist.
+    return auth::RequiredPermission::admin;  // The route destroys data and reveals keys.
   }
   return rest::is_chaos_path(request.path) ? auth::RequiredPermission::chaos
                                            : rest::required_permission_for(request);

@@ -8,7 +8,7 @@
 
 namespace graftd::node {
 
-// What the responses of the HTTP API say about this node: its version, limits, settings, clocks and
+// The facts about this node in the HTTP API's responses: its version, limits, settings, clocks and
 // health. Each HttpRouter has its own. Not thread-safe.
 class NodeDescription {
  public:

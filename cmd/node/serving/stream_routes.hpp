@@ -49,7 +49,7 @@ class StreamRoutes {
  private:
   const HttpCallbacks& callbacks_;
   auth::Authorizer& authorizer_;
-  const etcd::ServiceContext& etcd_;  // It has this thread's watch feed.
+  const etcd::ServiceContext& etcd_;  // Provides this thread's watch feed.
   const rest::NodeInfo& node_;
 };
 
